@@ -127,3 +127,29 @@ async fn an_unendorsed_node_hands_leadership_on() {
     real.cluster.wait_converged(size).await.unwrap();
     real.assert_on_every_node(&load).await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cluster_whose_peer_addresses_all_changed_serves_again_and_records_them() {
+    let mut real = RealCluster::create("moved", |spec| spec.forms_itself = true).await;
+    real.cluster.stop_all().await.unwrap();
+    let old: Vec<u16> = real.cluster.nodes().iter().map(|node| node.ports.peer).collect();
+    let new = assent_testkit::ports::free(3).unwrap();
+    for (from, to) in old.iter().zip(&new) {
+        for node in 0..3 {
+            real.cluster.edit_config(node, |text| text.replace(&format!(":{from}\""), &format!(":{to}\""))).unwrap();
+        }
+    }
+    real.cluster.start(0).unwrap();
+    health::wait(real.cluster.nodes()[0].ports.http, "/health/ready", "but the cluster has recorded").await;
+    // The second node completes a majority. The third arrives when there is a leader.
+    for node in [1, 2] {
+        real.cluster.start(node).unwrap();
+        wait_for(&real, node, "the new addresses are recorded", |info| {
+            let is_recorded =
+                |port: &u16| info.members.iter().any(|member| member.peer_address == format!("127.0.0.1:{port}"));
+            voters(info).len() == 3 && new[..=node].iter().all(is_recorded)
+        })
+        .await;
+        real.settle_tenant(&format!("moved-{node}")).await;
+    }
+}

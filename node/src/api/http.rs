@@ -12,6 +12,7 @@ use axum::routing::get;
 use super::Api;
 use crate::consensus::leader_transfer::known_leader;
 use crate::lifecycle::key_rotation;
+use crate::membership::relocation;
 
 /// A node is ready while it lacks at most this many Raft entries that it knows to be committed.
 const LAG_MAX: u64 = 5000;
@@ -164,7 +165,8 @@ impl Api {
             .chain(key_rotation::progress(&self.node.key_rotation()));
         let others = clock.into_iter().chain(erasure).chain(storage).chain(keys);
         let tasks = self.node.tasks.warnings();
-        sick.chain(self.node.formation().key_mismatch()).chain(others).chain(tasks).collect()
+        let moved = relocation::warning(&self.node.discovery());
+        sick.chain(self.node.formation().key_mismatch()).chain(moved).chain(others).chain(tasks).collect()
     }
 }
 

@@ -36,10 +36,22 @@ pub struct Channels {
 
 #[derive(Default)]
 struct Connections {
+    /// The address in the membership.
+    recorded: String,
+    /// The address that is dialed.
     address: String,
     /// How often the certificates were renewed before these were made.
     renewals: u64,
     open: BTreeMap<Purpose, PeerClient<Channel>>,
+}
+
+impl Connections {
+    fn set_addresses(&mut self, recorded: &Member, address: &str) {
+        self.recorded.clone_from(&recorded.peer_address);
+        if self.address != address {
+            (self.address, self.open) = (address.to_owned(), BTreeMap::new());
+        }
+    }
 }
 
 impl Channels {
@@ -52,9 +64,21 @@ impl Channels {
     pub fn locate(&self, node: u64, member: &Member) {
         let mut nodes = self.nodes.lock().unwrap_or_else(PoisonError::into_inner);
         let known = nodes.entry(node).or_default();
-        if known.address != member.peer_address {
-            *known = Connections { address: member.peer_address.clone(), ..Connections::default() };
+        if known.recorded != member.peer_address {
+            known.set_addresses(member, &member.peer_address);
         }
+    }
+
+    /// Dials a node at `address` for as long as the membership has the peer address of `recorded`.
+    pub(crate) fn redirect(&self, node: u64, recorded: &Member, address: &str) {
+        let mut nodes = self.nodes.lock().unwrap_or_else(PoisonError::into_inner);
+        nodes.entry(node).or_default().set_addresses(recorded, address);
+    }
+
+    /// Whether a node is dialed at an address that the membership does not have yet.
+    pub(crate) fn is_redirected(&self, node: u64) -> bool {
+        let nodes = self.nodes.lock().unwrap_or_else(PoisonError::into_inner);
+        nodes.get(&node).is_some_and(|known| known.address != known.recorded)
     }
 
     /// A connection, which is made when it is first used.

@@ -115,6 +115,10 @@ impl PeerNetwork {
         &self.peers
     }
 
+    pub(crate) fn channels(&self) -> &Channels {
+        &self.channels
+    }
+
     /// Says where a node is from now on; connections that exist already follow.
     pub fn locate(&self, target: u64, member: &Member) {
         self.channels.locate(target, member);

@@ -5,6 +5,7 @@ mod admission;
 mod formation;
 mod identities;
 mod introduction;
+pub(crate) mod relocation;
 pub(crate) mod storage_key;
 
 pub(crate) use admission::{admit, check_candidates, check_voters};

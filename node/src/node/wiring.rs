@@ -16,7 +16,7 @@ use crate::lifecycle::pruning::{self, Pruner};
 use crate::lifecycle::retention::{self, Retention};
 use crate::lifecycle::scrubbing::{self, Scrubber};
 use crate::lifecycle::ticker::{self, Ticker};
-use crate::membership::{self, Discovery};
+use crate::membership::{self, Discovery, relocation};
 use crate::seal::attester::{self, Attester};
 use crate::seal::lineage;
 use crate::seal::sealer::{self, Sealer};
@@ -71,6 +71,9 @@ impl Node {
             tasks.spawn("backup_copies", upkeep::keep_copies(self.copier()));
         }
         tasks.spawn_finite("formation", membership::run(self.discovery()));
+        if let Some(cluster) = &config.cluster {
+            tasks.spawn_cancellable("relocation", relocation::run(self.discovery(), cluster.founders.clone()));
+        }
         tasks.spawn("transfer_unendorsed", endorsement::hand_over_while_unendorsed(leadership.clone()));
         let lineage = lineage::watch(self.lineages.clone(), leadership.clone(), self.fence.clone(), shutdown.clone());
         tasks.spawn_finite("lineage", lineage);
