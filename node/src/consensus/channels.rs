@@ -72,13 +72,9 @@ impl Channels {
     /// Dials a node at `address` for as long as the membership has the peer address of `recorded`.
     pub(crate) fn redirect(&self, node: u64, recorded: &Member, address: &str) {
         let mut nodes = self.nodes.lock().unwrap_or_else(PoisonError::into_inner);
-        nodes.entry(node).or_default().set_addresses(recorded, address);
-    }
-
-    /// Whether a node is dialed at an address that the membership does not have yet.
-    pub(crate) fn is_redirected(&self, node: u64) -> bool {
-        let nodes = self.nodes.lock().unwrap_or_else(PoisonError::into_inner);
-        nodes.get(&node).is_some_and(|known| known.address != known.recorded)
+        if let Some(known) = nodes.get_mut(&node).filter(|known| known.recorded == recorded.peer_address) {
+            known.set_addresses(recorded, address);
+        }
     }
 
     /// A connection, which is made when it is first used.

@@ -71,9 +71,7 @@ impl Node {
             tasks.spawn("backup_copies", upkeep::keep_copies(self.copier()));
         }
         tasks.spawn_finite("formation", membership::run(self.discovery()));
-        if let Some(cluster) = &config.cluster {
-            tasks.spawn_cancellable("relocation", relocation::run(self.discovery(), cluster.founders.clone()));
-        }
+        tasks.spawn_finite("relocation", relocation::run(self.discovery()));
         tasks.spawn("transfer_unendorsed", endorsement::hand_over_while_unendorsed(leadership.clone()));
         let lineage = lineage::watch(self.lineages.clone(), leadership.clone(), self.fence.clone(), shutdown.clone());
         tasks.spawn_finite("lineage", lineage);
