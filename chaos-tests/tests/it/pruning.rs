@@ -120,7 +120,7 @@ async fn damage_to_a_pruned_span_is_reported_without_a_reader_until_it_is_repair
     let mut real = RealCluster::create("scrubbing", |spec| spec.nodes = 1).await;
     real.cluster.stop(0).await.unwrap();
     real.cluster.edit_config(0, |text| text + &history(1)).unwrap();
-    real.cluster.start(0).unwrap();
+    real.cluster.start_with_environment(0, &[("ASSENT_SCRUB_PERIOD", "1s".into())]).unwrap();
     real.cluster.wait_ready().await.unwrap();
     prune(&real.cluster, 1).await;
     let http = real.cluster.nodes()[0].ports.http;

@@ -7,6 +7,18 @@ use serde::{Deserialize, Deserializer};
 
 /// A request can be retried for a day, and its response is built from its entry.
 const KEEP_MIN: Duration = Duration::from_secs(2 * 86_400);
+/// An environment variable, because [`History`] is a released type and cannot get a field.
+const SCRUB_PERIOD: &str = "ASSENT_SCRUB_PERIOD";
+/// Each pass downloads all pruned history, so `3m` for three months would be expensive.
+const SCRUB_PERIOD_MIN: Duration = Duration::from_secs(86_400);
+
+/// How often a node rereads its pruned history.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ScrubPeriod {
+    Unset,
+    Off,
+    Every(Duration),
+}
 
 /// How much history this node keeps on its own disk.
 #[derive(Debug, Clone, Deserialize)]
@@ -39,8 +51,23 @@ fn duration<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Duration>, D::E
 }
 
 impl History {
+    pub(crate) fn scrub_period(&self) -> Result<ScrubPeriod, &'static str> {
+        self.parse_scrub_period(std::env::var_os(SCRUB_PERIOD).unwrap_or_default().to_string_lossy().trim())
+    }
+
+    fn parse_scrub_period(&self, text: &str) -> Result<ScrubPeriod, &'static str> {
+        let min = if self.allow_short { Duration::from_secs(1) } else { SCRUB_PERIOD_MIN };
+        match (text, assent_time::parse_duration(text)) {
+            ("", _) => Ok(ScrubPeriod::Unset),
+            ("off", _) => Ok(ScrubPeriod::Off),
+            (_, Ok(period)) if period >= min && text.contains(char::is_alphabetic) => Ok(ScrubPeriod::Every(period)),
+            _ => Err("must be off, or a duration of at least 1d, such as 90d"),
+        }
+    }
+
     /// The key that is wrong, and why.
     pub(super) fn check(&self) -> Result<(), (&'static str, String)> {
+        self.scrub_period().map_err(|why| (SCRUB_PERIOD, why.to_owned()))?;
         let why = match self.keep {
             Some(Duration::ZERO) => "must not be zero; remove it to keep all history",
             Some(keep) if keep < KEEP_MIN && !self.allow_short => {
@@ -55,6 +82,14 @@ impl History {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_scrub_period_is_off_or_at_least_a_day() {
+        let parse = |text: &str| History::default().parse_scrub_period(text).ok();
+        let accepted = [ScrubPeriod::Unset, ScrubPeriod::Off, ScrubPeriod::Every(SCRUB_PERIOD_MIN)];
+        assert_eq!(["", "off", "1d"].map(parse), accepted.map(Some));
+        assert_eq!(["3m", "0d", "100000", "never"].map(parse), [None; 4]);
+    }
 
     #[test]
     fn a_short_or_ambiguous_window_is_refused() {

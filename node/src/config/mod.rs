@@ -19,6 +19,7 @@ pub use backup::Backup;
 pub use check::Checked;
 pub use erasure::Erasure;
 pub use history::History;
+pub(crate) use history::ScrubPeriod;
 pub use issuer::IssuerSource;
 
 use std::path::{Path, PathBuf};

@@ -47,7 +47,7 @@ impl Node {
         tasks.spawn("retention", retention::run(self.retention()));
         tasks.spawn("erasure", erasure::run(self.eraser()));
         tasks.spawn("pruning", pruning::run(self.pruner()));
-        tasks.spawn("scrubbing", scrubbing::run(self.scrubber()));
+        tasks.spawn_finite("scrubbing", scrubbing::run(self.scrubber()));
         if !self.storage_key.previous_keys().is_empty() {
             tasks.spawn("key_rotation", key_rotation::run(self.key_rotation()));
         }

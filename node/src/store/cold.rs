@@ -7,6 +7,7 @@ mod span;
 use std::cell::Cell;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::time::Duration;
 
 use assent_ledger::archive::{SpanName, SpanObject};
 use assent_ledger::hash::Hash;
@@ -173,21 +174,27 @@ impl Store {
         cold.damage.get().cloned().or_else(|| cold.scrub_warning.lock().unwrap_or_else(PoisonError::into_inner).clone())
     }
 
-    /// Verifies all that a reader could request of a span, bypassing the cache. `allow_lost` accepts a span that is absent from the archive.
-    pub(crate) fn scrub(&self, seal: &SealRow, allow_lost: bool) -> Result<(), StoreError> {
+    /// Verifies all that a reader could request of a span, bypassing the cache, and returns its approximate size.
+    /// `allow_lost` accepts a span that is absent from the archive.
+    pub(crate) fn scrub(&self, seal: &SealRow, allow_lost: bool) -> Result<usize, StoreError> {
         let (cold, view) = (self.cold()?, self.view());
         let archived = match ArchivedSpan::read(&cold.scrub_fetcher, &view, seal) {
             Err(StoreError::Cold(ColdError::Damaged { object, fault: span::MISSING, .. }))
                 if allow_lost && object == SpanObject::Manifest.to_string() =>
             {
-                return Ok(());
+                return Ok(0);
             }
             read => read?,
         };
-        archived.leaves(&cold.scrub_fetcher, &view, None)?;
-        archived.ciphertexts(&cold.scrub_fetcher, &view, None)?;
+        let leaves = archived.leaves(&cold.scrub_fetcher, &view, None)?.bytes();
+        let ciphertexts = archived.ciphertexts(&cold.scrub_fetcher, &view, None)?.bytes();
         cold.scrubbed_spans.fetch_add(1, Ordering::Relaxed);
-        Ok(())
+        Ok(archived.bytes() + leaves + ciphertexts)
+    }
+
+    /// Fails unless the archive responds and has the newest anchored span.
+    pub(crate) fn probe_archive(&self) -> Result<(), ColdError> {
+        self.cold()?.scrub_fetcher.archive(&self.view(), Duration::ZERO).map(|_| ())
     }
 
     pub(crate) fn set_scrub_warning(&self, warning: Option<String>) {

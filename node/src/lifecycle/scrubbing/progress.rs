@@ -1,6 +1,7 @@
 //! The scrubber's position and findings. A span is identified by its first entry.
 
 use std::collections::BTreeMap;
+use std::time::Instant;
 
 use assent_ledger::archive::SpanName;
 use serde::{Deserialize, Serialize};
@@ -18,6 +19,9 @@ pub(super) struct Progress {
     damaged: BTreeMap<u64, String>,
     #[serde(skip)]
     next_recheck: u64,
+    /// When a damaged span was last reread in vain.
+    #[serde(skip)]
+    pub rechecked: Option<Instant>,
     /// Consecutive storage failures at `next`.
     #[serde(skip)]
     failures: u32,
@@ -33,10 +37,16 @@ impl Progress {
     }
 
     /// Each damaged span in turn.
-    pub fn next_damaged(&mut self) -> Option<u64> {
+    pub fn next_damaged(&mut self, floor: u64) -> Option<u64> {
+        // A snapshot can lower the floor.
+        self.damaged.retain(|start, _| *start < floor);
         let start = *self.damaged.range(self.next_recheck..).next().or(self.damaged.first_key_value())?.0;
         self.next_recheck = start.saturating_add(1);
         Some(start)
+    }
+
+    pub fn is_retrying(&self) -> bool {
+        self.failures > 0
     }
 
     pub fn clear(&mut self, start: u64) {
@@ -109,7 +119,7 @@ mod tests {
         assert!(progress.record(span(10), Err(damage.into())));
         assert!(progress.warning().unwrap().ends_with("timeout (at least 2 pruned spans are affected)"));
         for start in [0, 10, 0] {
-            assert_eq!(progress.next_damaged(), Some(start));
+            assert_eq!(progress.next_damaged(30), Some(start));
         }
         progress.clear(0);
         assert!(progress.warning().unwrap().contains("is malformed"));

@@ -61,7 +61,7 @@ impl Fetcher {
     }
 
     /// An unmounted directory or a wrong bucket must not look like an archive whose objects have expired.
-    fn archive(&self, view: &Generation, age_max: Duration) -> Result<AnchorTarget, ColdError> {
+    pub(super) fn archive(&self, view: &Generation, age_max: Duration) -> Result<AnchorTarget, ColdError> {
         if let Some((archive, _)) = self.known().archive.clone().filter(|(_, at)| at.elapsed() < age_max) {
             return Ok(archive);
         }
