@@ -9,6 +9,7 @@ mod container;
 mod erasable;
 mod error;
 mod folder;
+mod holds;
 mod location;
 mod s3;
 mod transport;
@@ -24,6 +25,7 @@ use object_store::{ObjectStore, PutMode};
 
 pub use erasable::{ErasableBucket, ErasableError};
 pub use error::StorageError;
+pub use holds::{HoldSet, span_of};
 pub use location::{Bucket, Location, Service};
 pub use s3::{AwsSigner, Lock, Mode, Proof, S3, has_credentials};
 

@@ -65,7 +65,7 @@ pub struct PlaceArgs {
     /// Last entry to cover [default: all later entries, including future ones]
     #[arg(long, value_name = "SEQ")]
     through: Option<u64>,
-    /// Only record the hold; lifecycle rules can then still delete its objects
+    /// Only record the hold; unless the leader holds its objects, lifecycle rules can still delete them
     #[arg(long, conflicts_with = "storage")]
     no_bucket: bool,
 }
@@ -112,17 +112,18 @@ async fn place(context: &Context, args: PlaceArgs) -> Result<(), CliError> {
             warn("the hold is only recorded; make sure that nothing deletes the archive's objects");
             return Ok(String::new());
         }
+        warn(&format!("hold {name} is in effect (entry {}); setting its S3 legal holds", answer.first_seq));
         let mut holds = recorded_holds(context, &tenant, answer.first_seq + 1).await?;
         holds.retain(|hold| hold.tenant == tenant && hold.name == name);
         let change = Bucket::open(context, storage).await?.set(&holds, &[], true).await?;
         if args.through.is_none_or(|last| last >= change.end) {
-            warn("spans that are anchored later are not held in the bucket until you run `assent hold sync`");
+            warn("spans that are anchored later need `assent hold sync`, unless nodes set ASSENT_SET_LEGAL_HOLDS=1");
         }
         Ok(format!(", {} held in the bucket", counted(change.objects, "object")))
     };
     let objects = protect.await.map_err(|error: CliError| {
         CliError::Failed(format!(
-            "hold {name} is recorded (entry {}), but its objects are not held until an operator runs `assent hold sync`: {error}",
+            "hold {name} is recorded (entry {}), but its objects may not be held until an operator runs `assent hold sync`: {error}",
             answer.first_seq
         ))
     })?;
@@ -133,20 +134,27 @@ async fn place(context: &Context, args: PlaceArgs) -> Result<(), CliError> {
 async fn release(context: &Context, args: HoldArgs, lifts_bucket: bool) -> Result<(), CliError> {
     let (client, HoldArgs { name, tenant, because, storage }) = (context.client()?, args);
     let mut text = format!("hold {name} released");
+    let mut lifted = None;
     if lifts_bucket {
         if client.whoami(context.deadline()).await?.role != "operator" {
             return Err(CliError::Failed("only an operator may release a hold; nothing was changed".to_owned()));
         }
         let holds = recorded_holds(context, "-", 0).await?.into_iter();
         let (own, others): (Vec<_>, Vec<_>) = holds.partition(|hold| hold.tenant == tenant && hold.name == name);
-        let count = Bucket::open(context, storage).await?.set(&own, &others, false).await?.objects;
+        let bucket = Bucket::open(context, storage).await?;
+        let count = bucket.set(&own, &others, false).await?.objects;
+        lifted = Some((bucket, own));
         text = format!("{text}, {} released in the bucket", counted(count, "object"));
     } else if !client.archive_status(context.deadline()).await?.url.is_empty() {
         text.push_str("; legal holds in the bucket remain");
     }
     let request =
         v1::ReleaseHoldRequest { request_id: context.request_id(), tenant, name, justification: because.into() };
-    recorded(context, &client.release_hold(request, context.deadline()).await?, &text)
+    let answer = client.release_hold(request, context.deadline()).await?;
+    if let Some((bucket, own)) = lifted {
+        bucket.finish_release(context, &own, answer.first_seq).await;
+    }
+    recorded(context, &answer, &text)
 }
 
 fn list(context: &Context, holds: &[v1::HoldInfo]) -> Result<(), CliError> {

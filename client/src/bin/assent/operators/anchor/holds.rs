@@ -1,18 +1,22 @@
 //! S3 legal holds on the objects that recorded holds cover, and `assent anchor hold`.
 
-use assent_ledger::archive::{SpanMap, SpanObject, ledger_prefix};
+use std::time::Duration;
+
+use assent_ledger::archive::ledger_prefix;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
-use assent_ledger::limits::SPAN_TENANTS_MAX;
 use assent_ledger::map::opaque_tenant_id;
 use assent_sdk::v1::{self, HoldInfo};
-use assent_storage::{Location, Storage, StoredObject};
+use assent_storage::{HoldSet, Location, Storage, StoredObject};
 use futures::TryStreamExt;
 use serde_json::json;
 
 use super::{AT_ONCE, HoldArgs, open, span_of};
 use crate::connection::context::Context;
 use crate::terminal::output::{CliError, warn};
+
+/// The time without progress after which the user is told that the bucket is slow.
+const SILENCE_MAX: Duration = Duration::from_secs(5);
 
 /// A ledger's objects in a bucket.
 pub struct Bucket {
@@ -49,51 +53,46 @@ impl Bucket {
                 "only S3 supports holds on individual objects; put a hold on the whole container".to_owned(),
             )
         })?;
+        let (selected, spared) = (&self.hold_set(selected), &self.hold_set(spared));
         let change = |object: StoredObject| async move {
-            if !self.covers(selected, &object.path).await? {
+            if !selected.needs_flag(&self.storage, &object.path).await? {
                 return Ok::<_, CliError>(HoldChange::default());
             }
-            let is_changed = !self.covers(spared, &object.path).await?;
+            let is_changed = !spared.needs_flag(&self.storage, &object.path).await?;
             if is_changed {
                 s3.hold(&object, held).await?;
             }
             Ok(HoldChange { objects: is_changed.into(), end: span_of(&object.path).map_or(0, |(span, _)| span.end.0) })
         };
         let changes = self.storage.list(&self.prefix, "").err_into().map_ok(change).try_buffer_unordered(AT_ONCE);
-        let add = |sum: HoldChange, one: HoldChange| async move {
-            Ok(HoldChange { objects: sum.objects + one.objects, end: sum.end.max(one.end) })
-        };
-        changes.try_fold(HoldChange::default(), add).await
+        let mut changes = std::pin::pin!(changes);
+        let mut sum = HoldChange::default();
+        loop {
+            let Ok(next) = tokio::time::timeout(SILENCE_MAX, changes.try_next()).await else {
+                warn(&format!("waiting for {}, which is not responding", self.storage.name()));
+                continue;
+            };
+            let Some(one) = next? else { return Ok(sum) };
+            sum = HoldChange { objects: sum.objects + one.objects, end: sum.end.max(one.end) };
+        }
     }
 
-    /// A hold covers the objects with its entries, and those that verification needs: the shared ones and the system's, of earlier spans too.
-    async fn covers(&self, holds: &[HoldInfo], path: &str) -> Result<bool, CliError> {
-        let Some((span, folder)) = span_of(path) else { return Ok(!holds.is_empty()) };
-        let mut holds: Vec<_> =
-            holds.iter().filter(|hold| hold.through_seq.is_none_or(|last| span.start.0 <= last)).collect();
-        if holds.is_empty() {
-            return Ok(false);
+    /// Lifts the flags of released holds again, because the leader may set flags until the release is recorded.
+    pub async fn finish_release(&self, context: &Context, released: &[HoldInfo], seq: u64) {
+        let lift = async { self.set(released, &recorded_holds(context, "-", seq + 1).await?, false).await };
+        if let Err(error) = lift.await {
+            warn(&format!("warning: S3 legal holds that the leader set during the release may remain: {error}"));
         }
-        holds.retain(|hold| hold.from_seq < span.end.0);
-        if holds.iter().any(|hold| hold.tenant == "-") {
-            return Ok(true);
-        }
-        let is_needed = |id: Hash| id == self.system || holds.iter().any(|hold| hold.tenant_id == id.to_string());
-        Ok(match path.get(folder.len() + 1..).unwrap_or_default().parse() {
-            Ok(SpanObject::TenantBundle(id) | SpanObject::TenantPayloads(id)) => is_needed(id),
-            // Without the map, any pack may contain held entries.
-            Ok(SpanObject::Pack(days)) => self.map(folder).await?.is_none_or(|map| {
-                map.tenants()
-                    .iter()
-                    .any(|line| line.parts.is_some_and(|parts| parts.days == days) && is_needed(line.id))
-            }),
-            _ => true,
-        })
     }
 
-    async fn map(&self, folder: &str) -> Result<Option<SpanMap>, CliError> {
-        let Some(object) = self.storage.find(&format!("{folder}/{}", SpanObject::Map)).await? else { return Ok(None) };
-        Ok(SpanMap::read(self.storage.read(&object, None).await?.as_ref(), SPAN_TENANTS_MAX).ok())
+    fn hold_set(&self, holds: &[HoldInfo]) -> HoldSet {
+        let mut set = HoldSet::new(self.system);
+        for hold in holds {
+            let tenant =
+                if hold.tenant == "-" { self.system } else { hold.tenant_id.parse::<Hash>().unwrap_or_default() };
+            set.insert(tenant, hold.from_seq, hold.through_seq);
+        }
+        set
     }
 }
 
@@ -110,7 +109,7 @@ pub(super) async fn run(context: &Context, args: HoldArgs) -> Result<(), CliErro
         return Err(CliError::Failed(format!("{} contains no objects of this ledger", bucket.storage.name())));
     }
     let result = match known {
-        Ok(_) if args.release => record_release(context, mirrors, named, end).await,
+        Ok(_) if args.release => record_release(context, &bucket, mirrors, named, end).await,
         Ok(_) => record_hold(context, &mirrors, end.saturating_sub(1)).await,
         Err(error) => Err(error),
     };
@@ -139,14 +138,19 @@ async fn record_hold(context: &Context, mirrors: &[HoldInfo], last: u64) -> Resu
 
 async fn record_release(
     context: &Context,
+    bucket: &Bucket,
     mirrors: Vec<HoldInfo>,
     named: Vec<HoldInfo>,
     end: u64,
 ) -> Result<(), CliError> {
     let (lifted, longer): (Vec<_>, Vec<_>) =
         mirrors.into_iter().partition(|hold| hold.through_seq.is_some_and(|last| last < end));
-    for hold in lifted {
-        release(context, hold).await?;
+    let mut last = None;
+    for hold in &lifted {
+        last = Some(release(context, hold.clone()).await?);
+    }
+    if let Some(seq) = last {
+        bucket.finish_release(context, &lifted, seq).await;
     }
     for HoldInfo { name, tenant, .. } in named.into_iter().chain(longer) {
         warn(&format!("hold {name} remains until `assent hold release {name} --tenant {tenant} --bucket`"));
@@ -154,8 +158,8 @@ async fn record_release(
     Ok(())
 }
 
-async fn release(context: &Context, HoldInfo { tenant, name, .. }: HoldInfo) -> Result<(), CliError> {
+/// Returns the position of the entry.
+async fn release(context: &Context, HoldInfo { tenant, name, .. }: HoldInfo) -> Result<u64, CliError> {
     let request = v1::ReleaseHoldRequest { tenant, name, ..Default::default() };
-    context.client()?.release_hold(request, context.deadline()).await?;
-    Ok(())
+    Ok(context.client()?.release_hold(request, context.deadline()).await?.first_seq)
 }

@@ -5,9 +5,8 @@ pub mod holds;
 mod links;
 pub mod lock_probe;
 
-use assent_ledger::archive::SpanName;
 use assent_sdk::v1;
-use assent_storage::{Location, Storage};
+use assent_storage::{Location, Storage, span_of};
 use clap::{Args, Subcommand};
 use serde_json::json;
 
@@ -111,10 +110,4 @@ async fn open(context: &Context, named: Option<Location>) -> Result<Storage, Cli
         })?,
     };
     Ok(Storage::open(&location).await?)
-}
-
-/// The span that an object belongs to, and the path of its folder.
-fn span_of(path: &str) -> Option<(SpanName, &str)> {
-    let folders = path.match_indices('/').filter_map(|(end, _)| path.get(..end));
-    folders.into_iter().find_map(|folder| Some((folder.rsplit('/').next()?.parse().ok()?, folder)))
 }
