@@ -75,6 +75,40 @@ class OnMinio(BucketCase):
         self.assertEqual(["pack-1" in self.held(seq) for seq in calls], [False, False, True])
         self.assertIn("manifest", self.held(second))
 
+    def until_doctor_reports(self, text: str) -> None:
+        until(f"doctor reports {text!r}", lambda: text in self.program("assent", "doctor", code=None), 180)
+
+    def test_the_leader_holds_old_and_new_spans_and_releases_none(self) -> None:
+        self.cluster.environment = {**self.cluster.environment, "ASSENT_SET_LEGAL_HOLDS": "1"}
+        [first] = self.spans(1)
+        self.assent("hold", "place", "case", "--tenant", "acme", "--no-bucket")
+        self.until_doctor_reports("all held objects had an S3 legal hold")
+        self.assertEqual(self.held(first), set(self.objects(first)))
+        self.decide(1)
+        self.anchored()
+        second = int(self.entries("dare.policy.decision")[-1]["seq"])
+        until("the new span is held", lambda: self.held(second) == set(self.objects(second)), 180)
+        self.assent("hold", "release", "case", "--tenant", "acme")
+        self.assertIn("the bucket has a legal hold", self.program(*OFFBOARD, code=1))
+
+    def test_only_an_unexplained_flag_binds_a_neighbour(self) -> None:
+        self.spans(1)
+        self.assent("tenant", "create", "sued")
+        self.assent("tenant", "retain", "sued", "--days", "1")
+        self.decide(1)
+        self.anchored()
+        shared = int(self.entries("dare.policy.decision")[-1]["seq"])
+        # The name marks the hold as imported, so it explains no flag.
+        self.assent("hold", "place", "bucket/all", "--tenant", "sued", "--no-bucket")
+        self.until_doctor_reports("no S3 legal hold was found")
+        self.assertEqual(self.held(shared), set())
+        self.program("assent", "hold", "sync")
+        self.assertIn("the bucket has a legal hold", self.program(*OFFBOARD[:4], "--dry-run", code=1))
+        self.program("assent", "hold", "place", "case", "--tenant", "sued")
+        self.program(*OFFBOARD)
+        self.assertEqual(self.retention()["holds"], [])
+        self.assertIn("pack-1", self.held(shared))
+
     def test_a_bulk_erasure_stops_at_a_hold_and_resumes_after_its_release(self) -> None:
         self.cluster.create()
         self.decide(2, "Ann Example")

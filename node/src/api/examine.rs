@@ -16,6 +16,7 @@ use crate::config::tls::date;
 use crate::consensus::outcome::ApiError;
 use crate::consensus::reach::Dialing;
 use crate::lifecycle::pruning;
+use crate::lifecycle::retention::flags;
 
 /// How often the disk is tried.
 const TRIES: usize = 32;
@@ -45,6 +46,7 @@ impl Api {
         let mut findings = vec![self.disk_speed().await?, self.room(), self.disk_forecast(), files()];
         findings.push(self.certificate());
         findings.extend(self.bucket().await);
+        findings.extend(self.legal_holds().await);
         findings.extend(self.backup());
         findings.extend(self.history());
         findings.extend(self.others());
@@ -139,6 +141,17 @@ impl Api {
             Ok(Err(error)) => Some(finding("storage", false, error.to_string())),
             Err(_) => Some(finding("storage", false, self.node.anchor().silent().to_owned())),
         }
+    }
+
+    /// The holds are in the database, so they are not reported while the disk hangs.
+    async fn legal_holds(&self) -> Option<Finding> {
+        if self.node.sickness().is_disk_suspect() {
+            return None;
+        }
+        let problem = flags::status(&self.node.retention()).await?.err();
+        let is_good = problem.is_none();
+        let found = problem.unwrap_or_else(|| "all held objects had an S3 legal hold at the last check".to_owned());
+        Some(finding("legal holds", is_good, found))
     }
 
     /// Whether this node hears from the others. A follower hears from its leader only, which the service's readiness covers.

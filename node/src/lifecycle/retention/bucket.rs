@@ -8,9 +8,11 @@ use assent_kernel::decide::signed_days;
 use assent_kernel::state::keys::HoldsRecord;
 use assent_ledger::archive::{SpanName, SpanObject};
 use assent_ledger::ids::{Seq, TenantId};
+use assent_storage::HoldSet;
 use futures::future::try_join_all;
 
 use super::Retention;
+use super::flags::{IMPORTED, is_explanation, recorded};
 use super::limits::{HOLDS_PER_CHECK_MAX, IMPORTED_HOLDS_MAX, SPANS_AT_ONCE, STORAGE_TIMEOUT};
 use super::proposal::{RetentionError, next_span, propose, read};
 use crate::store::anchor::{AnchorError, AnchorTarget};
@@ -56,20 +58,30 @@ impl BucketCheck {
             Ok(spans)
         };
         let spans = read(task, &self.tenant, list).await?;
-        let results = tokio::time::timeout(STORAGE_TIMEOUT, self.read_holds(task, &spans)).await;
+        let known = recorded(task, is_explanation).await?;
+        let results = tokio::time::timeout(STORAGE_TIMEOUT, self.read_holds(task, &known, &spans)).await;
         let results = results.map_err(|_| RetentionError::Bucket("the storage does not respond".to_owned()))?;
         let results = results.map_err(|error| RetentionError::Bucket(error.to_string()))?;
+        // A hold that was placed meanwhile may explain the flags, so these spans are read again.
+        if results.contains(&true) && recorded(task, is_explanation).await? != known {
+            return Ok(true);
+        }
         spans.iter().zip(results).for_each(|(span, is_held)| self.note(span.start.0..span.end.0, is_held));
         Ok(spans.len() == SPANS_AT_ONCE)
     }
 
-    async fn read_holds(&mut self, task: &Retention, spans: &[SpanName]) -> Result<Vec<bool>, AnchorError> {
+    async fn read_holds(
+        &mut self,
+        task: &Retention,
+        known: &HoldSet,
+        spans: &[SpanName],
+    ) -> Result<Vec<bool>, AnchorError> {
         let archive = match self.archive.take() {
             Some(archive) => archive,
             None => task.lineages.archive().await?,
         };
         let archive = &*self.archive.insert(archive);
-        let reads: Vec<_> = spans.iter().map(|span| is_held(task, archive, &self.tenant, *span)).collect();
+        let reads: Vec<_> = spans.iter().map(|span| is_held(task, archive, known, &self.tenant, *span)).collect();
         try_join_all(reads).await
     }
 
@@ -91,7 +103,7 @@ impl BucketCheck {
                 return Err(RetentionError::TooManyHolds);
             }
             let (tenant, from, last) = (self.tenant.clone(), Seq(range.start), Seq(range.end - 1));
-            let name = format!("bucket/{from}-{last}");
+            let name = format!("{IMPORTED}{from}-{last}");
             tracing::info!(%tenant, name, "recording a legal hold that the bucket has");
             let hold =
                 RetentionCommand::PlaceHold { tenant, name, from, through: Some(last), justification: Vec::new() };
@@ -101,22 +113,29 @@ impl BucketCheck {
     }
 }
 
-/// Whether an object with the tenant's entries or payloads is held. An object that a lifecycle rule has deleted was not.
+/// Whether an object with the tenant's entries or payloads has a flag that `known` does not explain. A deleted object has none.
 async fn is_held(
     task: &Retention,
     archive: &AnchorTarget,
+    known: &HoldSet,
     tenant: &TenantId,
     span: SpanName,
 ) -> Result<bool, AnchorError> {
     let id = task.store.view().opaque_id(tenant);
     let class = signed_days(task.store.view().as_ref(), tenant, span.start);
+    let storage = archive.storage().await?;
+    // Recorded holds cause flags only in S3, and `lock.legal_hold` is meant for every tenant.
+    let is_explicable = storage.s3().is_some() && archive.locks().is_none_or(|locks| !locks.legal_hold);
     for (name, object) in archive.objects_of(span).await? {
         let is_affected = match name {
             SpanObject::Pack(days) => days == class,
             SpanObject::TenantBundle(owner) | SpanObject::TenantPayloads(owner) => Some(owner) == id,
             _ => false,
         };
-        if is_affected && archive.storage().await?.has_legal_hold(&object).await? {
+        if is_affected
+            && storage.has_legal_hold(&object).await?
+            && !(is_explicable && known.explains_flag(storage, &object.path).await?)
+        {
             return Ok(true);
         }
     }

@@ -18,6 +18,17 @@ pub(super) const SPANS_PER_EXPIRY_MAX: u64 = 16_384;
 pub(super) const HOLDS_PER_CHECK_MAX: usize = 16;
 /// Nodes record no hold for a tenant that has this many, so that people can still place theirs.
 pub(super) const IMPORTED_HOLDS_MAX: usize = assent_kernel::limits::HOLDS_MAX / 2;
+/// Objects whose legal hold flags are checked concurrently.
+pub(super) const FLAGS_AT_ONCE: usize = 8;
+/// The pause after a pass over the flags, as a multiple of its duration. Each pass lists the whole archive.
+pub(super) const FLAGS_PAUSE_FACTOR: u32 = 20;
+/// The longest such pause, far below the shortest lock.
+pub(super) const FLAGS_PAUSE_MAX: Duration = Duration::from_secs(3_600);
+const _: () = assert!(RETRY.as_secs() < FLAGS_PAUSE_MAX.as_secs());
+/// The overlap of two passes. It allows for uploads in flight and the 15 minutes of clock skew that S3 accepts.
+pub(super) const FLAGS_OVERLAP_MICROS: u64 = 30 * 60 * 1_000_000;
+/// The interval at which all flags are read again, because other tools can clear them.
+pub(super) const FLAGS_REREAD: Duration = Duration::from_secs(86_400);
 /// The pause after each step that removes an off-boarded tenant's state. It is several times as long as the step.
 pub(super) const SWEEP_PAUSE: Duration = Duration::from_millis(50);
 /// The outstanding decisions that one such step removes.

@@ -1,9 +1,10 @@
-//! The leader's retention work: it records ended classes, closes idle runs and removes the state of off-boarded tenants.
+//! The leader's retention work: it records ended classes, flags held objects, closes idle runs and removes the state of off-boarded tenants.
 //!
 //! All progress is in the ledger, so a new leader continues after a crash. The kernel checks each proposal again when it applies it.
 
 pub(crate) mod bucket;
 mod expiry;
+pub(crate) mod flags;
 mod idle;
 mod limits;
 mod proposal;
@@ -37,9 +38,11 @@ pub(crate) struct Retention {
     pub shutdown: Shutdown,
 }
 
-/// Runs until the node stops. The loops are separate, so that an unreachable bucket delays only expiry.
+/// Runs until the node stops. The loops are separate, so that an unreachable bucket delays only expiry and flags.
 pub(crate) async fn run(task: Arc<Retention>) {
-    task.shutdown.cancels(futures::future::join3(expire(&task), close_idle(&task), sweep(&task))).await;
+    task.shutdown
+        .cancels(futures::future::join4(expire(&task), flags::maintain(&task), close_idle(&task), sweep(&task)))
+        .await;
 }
 
 async fn expire(task: &Arc<Retention>) {

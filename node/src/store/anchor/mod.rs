@@ -130,6 +130,16 @@ impl AnchorTarget {
         &self.location
     }
 
+    /// The configured locks.
+    pub(crate) fn locks(&self) -> Option<&LockSettings> {
+        self.locks.as_ref()
+    }
+
+    /// The prefix that contains the archives of all lineages.
+    pub(crate) fn ledger_prefix(&self) -> &str {
+        &self.ledger
+    }
+
     /// What an operator is told while the storage is slow.
     pub fn silent(&self) -> &'static str {
         if self.location.bucket().is_some() {
