@@ -134,7 +134,6 @@ async fn place(context: &Context, args: PlaceArgs) -> Result<(), CliError> {
 async fn release(context: &Context, args: HoldArgs, lifts_bucket: bool) -> Result<(), CliError> {
     let (client, HoldArgs { name, tenant, because, storage }) = (context.client()?, args);
     let mut text = format!("hold {name} released");
-    let mut lifted = None;
     if lifts_bucket {
         if client.whoami(context.deadline()).await?.role != "operator" {
             return Err(CliError::Failed("only an operator may release a hold; nothing was changed".to_owned()));
@@ -143,18 +142,14 @@ async fn release(context: &Context, args: HoldArgs, lifts_bucket: bool) -> Resul
         let (own, others): (Vec<_>, Vec<_>) = holds.partition(|hold| hold.tenant == tenant && hold.name == name);
         let bucket = Bucket::open(context, storage).await?;
         let count = bucket.set(&own, &others, false).await?.objects;
-        lifted = Some((bucket, own));
+        bucket.protect_new_holds(context, &[own, others].concat()).await;
         text = format!("{text}, {} released in the bucket", counted(count, "object"));
     } else if !client.archive_status(context.deadline()).await?.url.is_empty() {
         text.push_str("; legal holds in the bucket remain");
     }
     let request =
         v1::ReleaseHoldRequest { request_id: context.request_id(), tenant, name, justification: because.into() };
-    let answer = client.release_hold(request, context.deadline()).await?;
-    if let Some((bucket, own)) = lifted {
-        bucket.finish_release(context, &own, answer.first_seq).await;
-    }
-    recorded(context, &answer, &text)
+    recorded(context, &client.release_hold(request, context.deadline()).await?, &text)
 }
 
 fn list(context: &Context, holds: &[v1::HoldInfo]) -> Result<(), CliError> {

@@ -77,11 +77,15 @@ impl Bucket {
         }
     }
 
-    /// Lifts the flags of released holds again, because the leader may set flags until the release is recorded.
-    pub async fn finish_release(&self, context: &Context, released: &[HoldInfo], seq: u64) {
-        let lift = async { self.set(released, &recorded_holds(context, "-", seq + 1).await?, false).await };
-        if let Err(error) = lift.await {
-            warn(&format!("warning: S3 legal holds that the leader set during the release may remain: {error}"));
+    /// Sets the flags of holds that were placed since `known` was read, because a release did not spare them.
+    pub async fn protect_new_holds(&self, context: &Context, known: &[HoldInfo]) {
+        let protect = async {
+            let mut holds = recorded_holds(context, "-", 0).await?;
+            holds.retain(|hold| !known.contains(hold));
+            if holds.is_empty() { Ok(HoldChange::default()) } else { self.set(&holds, &[], true).await }
+        };
+        if let Err(error) = protect.await {
+            warn(&format!("if a hold was placed during this release, run `assent hold sync`: {error}"));
         }
     }
 
@@ -109,7 +113,10 @@ pub(super) async fn run(context: &Context, args: HoldArgs) -> Result<(), CliErro
         return Err(CliError::Failed(format!("{} contains no objects of this ledger", bucket.storage.name())));
     }
     let result = match known {
-        Ok(_) if args.release => record_release(context, &bucket, mirrors, named, end).await,
+        Ok(known) if args.release => {
+            bucket.protect_new_holds(context, &known).await;
+            record_release(context, mirrors, named, end).await
+        }
         Ok(_) => record_hold(context, &mirrors, end.saturating_sub(1)).await,
         Err(error) => Err(error),
     };
@@ -138,19 +145,14 @@ async fn record_hold(context: &Context, mirrors: &[HoldInfo], last: u64) -> Resu
 
 async fn record_release(
     context: &Context,
-    bucket: &Bucket,
     mirrors: Vec<HoldInfo>,
     named: Vec<HoldInfo>,
     end: u64,
 ) -> Result<(), CliError> {
     let (lifted, longer): (Vec<_>, Vec<_>) =
         mirrors.into_iter().partition(|hold| hold.through_seq.is_some_and(|last| last < end));
-    let mut last = None;
-    for hold in &lifted {
-        last = Some(release(context, hold.clone()).await?);
-    }
-    if let Some(seq) = last {
-        bucket.finish_release(context, &lifted, seq).await;
+    for hold in lifted {
+        release(context, hold).await?;
     }
     for HoldInfo { name, tenant, .. } in named.into_iter().chain(longer) {
         warn(&format!("hold {name} remains until `assent hold release {name} --tenant {tenant} --bucket`"));
@@ -158,8 +160,8 @@ async fn record_release(
     Ok(())
 }
 
-/// Returns the position of the entry.
-async fn release(context: &Context, HoldInfo { tenant, name, .. }: HoldInfo) -> Result<u64, CliError> {
+async fn release(context: &Context, HoldInfo { tenant, name, .. }: HoldInfo) -> Result<(), CliError> {
     let request = v1::ReleaseHoldRequest { tenant, name, ..Default::default() };
-    Ok(context.client()?.release_hold(request, context.deadline()).await?.first_seq)
+    context.client()?.release_hold(request, context.deadline()).await?;
+    Ok(())
 }
