@@ -31,6 +31,11 @@ impl HoldSet {
         self.holds.is_empty()
     }
 
+    /// Whether `other` contains each of these holds.
+    pub fn is_subset(&self, other: &HoldSet) -> bool {
+        self == other || self.holds.iter().all(|hold| other.holds.contains(hold))
+    }
+
     /// Whether an object needs the bucket's flag. Without its span's map, any pack may contain held entries.
     pub async fn needs_flag(&self, storage: &Storage, path: &str) -> Result<bool> {
         Ok(self.covers(storage, path).await?.unwrap_or(true))

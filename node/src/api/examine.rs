@@ -45,8 +45,9 @@ impl Api {
         }
         let mut findings = vec![self.disk_speed().await?, self.room(), self.disk_forecast(), files()];
         findings.push(self.certificate());
-        findings.extend(self.bucket().await);
-        findings.extend(self.legal_holds().await);
+        let (bucket, holds) = futures::future::join(self.bucket(), self.legal_holds()).await;
+        findings.extend(bucket);
+        findings.extend(holds);
         findings.extend(self.backup());
         findings.extend(self.history());
         findings.extend(self.others());
@@ -148,10 +149,10 @@ impl Api {
         if self.node.sickness().is_disk_suspect() {
             return None;
         }
-        let problem = flags::status(&self.node.retention()).await?.err();
-        let is_good = problem.is_none();
-        let found = problem.unwrap_or_else(|| "all held objects had an S3 legal hold at the last check".to_owned());
-        Some(finding("legal holds", is_good, found))
+        Some(match flags::report(&self.node.retention(), BUCKET_WAIT).await? {
+            Ok(found) => finding("legal holds", true, found),
+            Err(found) => finding("legal holds", false, found),
+        })
     }
 
     /// Whether this node hears from the others. A follower hears from its leader only, which the service's readiness covers.

@@ -28,13 +28,22 @@ impl Lineages {
         Ok(archive_of(&self.anchor, &self.signed().await?))
     }
 
+    /// The current archive and all earlier ones.
+    pub(crate) async fn archives(&self) -> Result<Vec<AnchorTarget>, AnchorError> {
+        let notes = self.signed().await?;
+        let histories = (0..=notes.len()).filter_map(|newest| notes.get(newest..));
+        let mut archives: Vec<_> = histories.map(|notes| archive_of(&self.anchor, notes)).collect();
+        archives.dedup_by_key(|archive| archive.spans_prefix());
+        Ok(archives)
+    }
+
     /// The number of the lineage that this node is of; 0 for the ledger's beginning.
     pub async fn number(&self) -> Result<u32, AnchorError> {
         Ok(self.signed().await?.first().map_or(0, |note| note.lineage.number))
     }
 
     /// The lineages that took over from an earlier one, the newest first.
-    pub(super) async fn signed(&self) -> Result<Vec<LineageNote>, AnchorError> {
+    pub(crate) async fn signed(&self) -> Result<Vec<LineageNote>, AnchorError> {
         match self.store.view().ledger() {
             Some(ledger) => signed(&self.anchor, &ledger).await,
             None => Ok(Vec::new()),

@@ -49,16 +49,16 @@ const RETRY_AFTER: Backoff = Backoff::new(Duration::from_secs(1), Duration::from
 /// Bytes of the version ids in one record: room for some hundred objects, well within a leaf.
 const VERSIONS_BYTES_MAX: usize = 16 << 10;
 
-/// The holds whose flags the leader last checked in the bucket, and the result.
-type HoldCheck = (assent_storage::HoldSet, Result<(), String>);
-
 /// What keeps this node from the archive, for health, metrics and the operator.
 #[derive(Default)]
 pub struct ArchiveAccess {
     trouble: watch::Sender<Option<String>>,
     unattested: watch::Sender<Vec<String>>,
     expiry: watch::Sender<Option<String>>,
-    hold_check: watch::Sender<Option<HoldCheck>>,
+    /// The leader's last report on the S3 legal holds of recorded holds.
+    pub(crate) hold_report: watch::Sender<Option<Result<String, String>>>,
+    /// Requests a new report.
+    pub(crate) hold_report_wanted: tokio::sync::Notify,
     lacks: AtomicBool,
     lack_accepted: AtomicBool,
 }
@@ -85,14 +85,6 @@ impl ArchiveAccess {
 
     pub(crate) fn set_expiry_trouble(&self, trouble: Option<String>) {
         self.expiry.send_replace(trouble);
-    }
-
-    pub(crate) fn hold_check(&self) -> Option<HoldCheck> {
-        self.hold_check.borrow().clone()
-    }
-
-    pub(crate) fn set_hold_check(&self, check: Option<HoldCheck>) {
-        self.hold_check.send_replace(check);
     }
 
     /// Whether the archive can be used.

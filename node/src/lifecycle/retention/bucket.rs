@@ -12,7 +12,7 @@ use assent_storage::HoldSet;
 use futures::future::try_join_all;
 
 use super::Retention;
-use super::flags::{IMPORTED, is_explanation, recorded};
+use super::flags::{IMPORTED, recorded};
 use super::limits::{HOLDS_PER_CHECK_MAX, IMPORTED_HOLDS_MAX, SPANS_AT_ONCE, STORAGE_TIMEOUT};
 use super::proposal::{RetentionError, next_span, propose, read};
 use crate::store::anchor::{AnchorError, AnchorTarget};
@@ -21,7 +21,7 @@ use crate::store::anchor::{AnchorError, AnchorTarget};
 #[derive(Clone)]
 pub(crate) struct BucketCheck {
     tenant: TenantId,
-    archive: Option<AnchorTarget>,
+    archives: Vec<AnchorTarget>,
     /// The start of the first span that has not been checked.
     pub(crate) next: u64,
     /// The number of spans that were checked.
@@ -32,7 +32,7 @@ pub(crate) struct BucketCheck {
 
 impl BucketCheck {
     pub(crate) fn new(tenant: TenantId, from: u64) -> Self {
-        BucketCheck { tenant, archive: None, next: from, spans: 0, held: Vec::new() }
+        BucketCheck { tenant, archives: Vec::new(), next: from, spans: 0, held: Vec::new() }
     }
 
     /// Whether the last checked span is held, so that the hold may continue.
@@ -58,12 +58,12 @@ impl BucketCheck {
             Ok(spans)
         };
         let spans = read(task, &self.tenant, list).await?;
-        let known = recorded(task, is_explanation).await?;
+        let known = recorded(task).await?;
         let results = tokio::time::timeout(STORAGE_TIMEOUT, self.read_holds(task, &known, &spans)).await;
         let results = results.map_err(|_| RetentionError::Bucket("the storage does not respond".to_owned()))?;
         let results = results.map_err(|error| RetentionError::Bucket(error.to_string()))?;
         // A hold that was placed meanwhile may explain the flags, so these spans are read again.
-        if results.contains(&true) && recorded(task, is_explanation).await? != known {
+        if results.contains(&true) && recorded(task).await? != known {
             return Ok(true);
         }
         spans.iter().zip(results).for_each(|(span, is_held)| self.note(span.start.0..span.end.0, is_held));
@@ -76,13 +76,17 @@ impl BucketCheck {
         known: &HoldSet,
         spans: &[SpanName],
     ) -> Result<Vec<bool>, AnchorError> {
-        let archive = match self.archive.take() {
-            Some(archive) => archive,
-            None => task.lineages.archive().await?,
-        };
-        let archive = &*self.archive.insert(archive);
-        let reads: Vec<_> = spans.iter().map(|span| is_held(task, archive, known, &self.tenant, *span)).collect();
-        try_join_all(reads).await
+        if self.archives.is_empty() {
+            self.archives = task.lineages.archives().await?;
+        }
+        let mut held = vec![false; spans.len()];
+        // A restore copies objects without their flags, and the originals need the same keys.
+        for archive in &self.archives {
+            let reads: Vec<_> = spans.iter().map(|span| is_held(task, archive, known, &self.tenant, *span)).collect();
+            let results = try_join_all(reads).await?;
+            held.iter_mut().zip(results).for_each(|(held, result)| *held |= result);
+        }
+        Ok(held)
     }
 
     fn note(&mut self, span: Range<u64>, is_held: bool) {

@@ -3,20 +3,18 @@
 //! No progress is stored: a new leader checks the objects of all lineages, which also covers a restore.
 
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
-use assent_kernel::state::keys::Hold;
 use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::ids::{TenantId, Time};
-use assent_storage::{HoldSet, Storage, StorageError, StoredObject};
+use assent_storage::{HoldSet, Storage, StorageError, StoredObject, span_of};
 use futures::TryStreamExt;
 use futures::future::join_all;
 
 use super::Retention;
-use super::limits::{
-    FLAGS_AT_ONCE, FLAGS_OVERLAP_MICROS, FLAGS_PAUSE_FACTOR, FLAGS_PAUSE_MAX, FLAGS_REREAD, PAUSE, RETRY,
-};
+use super::limits::{FLAG_BATCHES_PER_TURN, FLAGS_AT_ONCE, FLAGS_GRACE_MICROS, FLAGS_REREAD, PAUSE, RETRY};
 use super::proposal::{RetentionError, read};
+use crate::store::anchor::{AnchorError, archive_of};
 
 /// The operator's opt-in. Access to the bucket does not imply it, because a tenant's admin can record a hold.
 const OPT_IN: &str = "ASSENT_SET_LEGAL_HOLDS";
@@ -24,13 +22,10 @@ const OPT_IN: &str = "ASSENT_SET_LEGAL_HOLDS";
 /// The name prefix of holds that were imported from the bucket.
 pub(super) const IMPORTED: &str = "bucket/";
 
-/// An imported hold explains no flag: the flag's author may have meant any tenant in the pack.
-pub(super) fn is_explanation(hold: &Hold) -> bool {
-    !hold.name.starts_with(IMPORTED)
-}
+const PENDING: &str = "the held objects are still being checked";
 
-/// The recorded holds of all tenants that pass a filter.
-pub(super) async fn recorded(task: &Arc<Retention>, filter: fn(&Hold) -> bool) -> Result<HoldSet, RetentionError> {
+/// The holds of all tenants, except imported ones: the author of such a flag may have meant any tenant in the pack.
+pub(super) async fn recorded(task: &Arc<Retention>) -> Result<HoldSet, RetentionError> {
     let list = move |task: &Retention, system: &TenantId| {
         let view = task.store.view();
         let mut holds = HoldSet::new(view.opaque_id(system).unwrap_or_default());
@@ -38,7 +33,7 @@ pub(super) async fn recorded(task: &Arc<Retention>, filter: fn(&Hold) -> bool) -
             if let Record::Holds(own) = &**record
                 && let Some(id) = key.tenant().and_then(|tenant| view.opaque_id(tenant))
             {
-                for hold in own.holds.iter().filter(|hold| filter(hold)) {
+                for hold in own.holds.iter().filter(|hold| !hold.name.starts_with(IMPORTED)) {
                     holds.insert(id, hold.from.0, hold.through.map(|last| last.0));
                 }
             }
@@ -49,154 +44,213 @@ pub(super) async fn recorded(task: &Arc<Retention>, filter: fn(&Hold) -> bool) -
     read(task, &TenantId::system(), list).await
 }
 
-/// The holds whose flags this node checks; `None` unless it leads and the bucket has locks.
-async fn watched(task: &Arc<Retention>) -> Option<HoldSet> {
-    // Only S3 can have a lock mode.
-    if !task.leadership.may_write() || task.anchor.locks().is_none_or(|locks| locks.mode.0.is_none()) {
-        return None;
-    }
-    recorded(task, |_| true).await.ok().filter(|holds| !holds.is_empty())
+/// Whether this node leads and its archive has a lock mode, which only S3 can have.
+fn is_responsible(task: &Retention) -> bool {
+    task.leadership.is_leader() && task.anchor.locks().is_some_and(|locks| locks.mode.0.is_some())
 }
 
-/// The result of the last check, for `assent doctor`; `None` if this node has nothing to check.
-pub(crate) async fn status(task: &Arc<Retention>) -> Option<Result<(), String>> {
-    let holds = watched(task).await?;
-    Some(match task.archive.hold_check() {
-        Some((checked, result)) if checked == holds => result,
-        _ => Err("the objects of the recorded holds are still being checked; run assent doctor again".to_owned()),
-    })
+/// A new report for `assent doctor`, or the last one after `wait`; `None` if this node has nothing to check.
+pub(crate) async fn report(task: &Retention, wait: Duration) -> Option<Result<String, String>> {
+    if !is_responsible(task) {
+        return None;
+    }
+    let mut reports = task.archive.hold_report.subscribe();
+    task.archive.hold_report_wanted.notify_one();
+    let _ = tokio::time::timeout(wait, reports.changed()).await;
+    task.archive.hold_report.borrow().clone()
 }
 
 /// Runs until the node stops.
 pub(super) async fn maintain(task: &Arc<Retention>) {
     let may_set = std::env::var(OPT_IN).is_ok_and(|value| value == "1");
+    let (mut check, mut has_failed) = (None, false);
     loop {
-        match watched(task).await {
-            Some(holds) => follow(task, &holds, may_set).await,
-            None => task.archive.set_hold_check(None),
-        }
-        tokio::time::sleep(PAUSE).await;
-    }
-}
-
-/// Checks all objects and then the new ones, until the holds or the leader change or all flags are due to be read again.
-async fn follow(task: &Arc<Retention>, holds: &HoldSet, may_set: bool) {
-    let begun = Instant::now();
-    let (mut since, mut due, mut was_good) = (Time(0), begun, true);
-    while begun.elapsed() < FLAGS_REREAD && watched(task).await.as_ref() == Some(holds) {
-        let started = Instant::now();
-        if started >= due {
-            let result = check(task, holds, since, may_set).await.map_err(|error| error.to_string()).and_then(|pass| {
-                since = pass.next_since;
-                pass.result()
-            });
-            if was_good && let Err(reason) = &result {
-                tracing::warn!(%reason, "the bucket may not protect the objects of recorded holds");
-            }
-            was_good = result.is_ok();
-            task.archive.set_hold_check(Some((holds.clone(), result)));
-            due = Instant::now() + (started.elapsed() * FLAGS_PAUSE_FACTOR).clamp(RETRY, FLAGS_PAUSE_MAX);
-        }
-        tokio::time::sleep(PAUSE).await;
-    }
-}
-
-/// The findings of one pass over the bucket.
-struct Pass {
-    /// Covered objects that were written before this time have their flags.
-    next_since: Time,
-    missing: u64,
-    /// The first object without a flag, and the cause.
-    example: Option<String>,
-}
-
-impl Pass {
-    fn note_missing(&mut self, object: &StoredObject, cause: &str) {
-        self.missing += 1;
-        self.next_since = self.next_since.min(object.written);
-        self.example.get_or_insert_with(|| format!("{} ({cause})", object.path));
-    }
-
-    fn result(&self) -> Result<(), String> {
-        let Some(example) = &self.example else { return Ok(()) };
-        let count = self.missing;
-        Err(format!("no S3 legal hold was found on {count} of the held objects, first {example}: run assent hold sync"))
-    }
-}
-
-/// Checks the objects that were written at or after `since`.
-async fn check(task: &Arc<Retention>, holds: &HoldSet, since: Time, may_set: bool) -> Result<Pass, RetentionError> {
-    let next_since = Time(assent_storage::now().0.saturating_sub(FLAGS_OVERLAP_MICROS));
-    let mut pass = Pass { next_since, missing: 0, example: None };
-    let storage = task.anchor.storage().await.map_err(unreadable)?;
-    let mut objects = storage.list(task.anchor.ledger_prefix(), "");
-    let mut is_listed = false;
-    while !is_listed {
-        let mut batch = Vec::new();
-        while !is_listed && batch.len() < FLAGS_AT_ONCE {
-            match objects.try_next().await.map_err(unreadable)? {
-                Some(object) if object.written >= since => batch.push(object),
-                Some(_) => {}
-                None => is_listed = true,
-            }
-        }
-        if !task.leadership.may_write() {
-            return Err(unreadable("the leader changed during the check"));
-        }
-        let checks: Vec<_> = batch.iter().map(|object| protect(task, storage, holds, object, may_set)).collect();
-        let results = join_all(checks).await;
-        for (object, result) in batch.iter().zip(results) {
+        // A fenced leader does not learn of releases.
+        let is_active = is_responsible(task) && (!may_set || task.leadership.may_write());
+        let holds = if is_active { recorded(task).await.ok() } else { None };
+        let mut pause = if is_active { RETRY } else { PAUSE };
+        if let Some(holds) = holds.filter(|holds| !holds.is_empty()) {
+            let result = take_turn(task, &mut check, holds, may_set).await;
+            let is_repeated = std::mem::replace(&mut has_failed, result.is_err());
             match result {
-                // A lifecycle rule may have deleted the object since the listing.
-                Ok(true) | Err(StorageError::Refused { status: 404, .. }) => {}
-                Ok(false) if may_set => pass.note_missing(object, "nodes set none for bucket/ holds"),
-                Ok(false) => pass.note_missing(object, &format!("nodes set it only with {OPT_IN}=1")),
-                Err(error @ StorageError::Refused { .. }) => pass.note_missing(object, &error.to_string()),
-                Err(error) => return Err(unreadable(error)),
+                Ok(true) => pause = PAUSE,
+                Err(error) if is_repeated => publish(task, Err(format!("cannot read or set S3 legal holds: {error}"))),
+                _ => {}
+            }
+        } else {
+            (check, has_failed) = (None, false);
+            task.archive.hold_report.send_replace(None);
+        }
+        let _ = tokio::time::timeout(pause, task.archive.hold_report_wanted.notified()).await;
+    }
+}
+
+fn publish(task: &Retention, report: Result<String, String>) {
+    let previous = task.archive.hold_report.send_replace(Some(report.clone()));
+    if let (None | Some(Ok(_)), Err(reason)) = (previous, report) {
+        tracing::warn!(%reason, "the bucket may not protect the objects of recorded holds");
+    }
+}
+
+/// Two walks over the bucket. Each waits at the first missing flag, so the cost of a turn does not depend on the archive's size.
+struct Check {
+    holds: HoldSet,
+    begun: Instant,
+    /// A restore may have copied the spans before this position.
+    restored: u64,
+    /// Over all objects of the ledger; `None` when it is complete.
+    all: Option<Walk>,
+    /// Over the spans that were anchored since the check began.
+    recent: Walk,
+}
+
+/// A resumable listing.
+struct Walk {
+    prefix: String,
+    after: String,
+}
+
+enum Stop {
+    End,
+    Paused,
+    Missing(StoredObject),
+}
+
+/// Continues the check and publishes its report; returns whether more objects are waiting.
+async fn take_turn(
+    task: &Retention,
+    state: &mut Option<Check>,
+    holds: HoldSet,
+    may_set: bool,
+) -> Result<bool, AnchorError> {
+    let anchored = task.store.view().progress().unwrap_or_default().anchored.0;
+    let check = match state.take() {
+        // A release starts no new walk, which would set the flags that the operator's next release is lifting.
+        Some(check) if holds.is_subset(&check.holds) => Check { holds, ..check },
+        _ => {
+            let notes = task.lineages.signed().await?;
+            let restored = notes.first().map_or(0, |note| note.lineage.size.0);
+            let prefix = archive_of(&task.anchor, &notes).spans_prefix();
+            let recent = Walk { prefix, after: format!("{anchored:020}") };
+            Check { holds, begun: Instant::now(), restored, all: Some(whole_ledger(task)), recent }
+        }
+    };
+    let check = state.insert(check);
+    if check.all.is_none() && check.begun.elapsed() >= FLAGS_REREAD {
+        (check.all, check.begun) = (Some(whole_ledger(task)), Instant::now());
+    }
+    let storage = task.anchor.storage().await?;
+    let turn = Turn { storage, holds: &check.holds, current: check.recent.prefix.clone(), anchored, may_set };
+    let recent = turn.advance(&mut check.recent).await;
+    let all = match &mut check.all {
+        Some(walk) => turn.advance(walk).await?,
+        None => Stop::End,
+    };
+    if matches!(all, Stop::End) {
+        check.all = None;
+    }
+    let stops = [all, recent?];
+    publish(task, describe(&stops, check.restored, assent_storage::now()));
+    Ok(stops.iter().any(|stop| matches!(stop, Stop::Paused)))
+}
+
+fn whole_ledger(task: &Retention) -> Walk {
+    Walk { prefix: task.anchor.ledger_prefix().to_owned(), after: String::new() }
+}
+
+/// A missing flag is no failure while the object is new, and therefore locked. The lock of a restore's copy may already have ended.
+fn describe(stops: &[Stop], restored: u64, now: Time) -> Result<String, String> {
+    let mut notice = None;
+    for stop in stops {
+        let text = match stop {
+            Stop::End => continue,
+            Stop::Paused => PENDING.to_owned(),
+            Stop::Missing(StoredObject { path, written, .. }) => {
+                let text =
+                    format!("S3 legal holds are missing, first on {path}: run assent hold sync, or set {OPT_IN}=1");
+                let is_copy = span_of(path).is_some_and(|(span, _)| span.end.0 <= restored);
+                if is_copy || now.0.saturating_sub(written.0) >= FLAGS_GRACE_MICROS {
+                    return Err(text);
+                }
+                text
+            }
+        };
+        notice = notice.or(Some(text));
+    }
+    Ok(notice.unwrap_or_else(|| "all held objects had an S3 legal hold at their last check".to_owned()))
+}
+
+struct Turn<'a> {
+    storage: &'a Storage,
+    holds: &'a HoldSet,
+    /// The prefix that receives new spans.
+    current: String,
+    anchored: u64,
+    may_set: bool,
+}
+
+impl Turn<'_> {
+    async fn advance(&self, walk: &mut Walk) -> Result<Stop, StorageError> {
+        let mut objects = self.storage.list(&walk.prefix, &walk.after);
+        let mut is_listed = false;
+        for _ in 0..FLAG_BATCHES_PER_TURN {
+            let mut batch = Vec::new();
+            while !is_listed && batch.len() < FLAGS_AT_ONCE {
+                match objects.try_next().await? {
+                    Some(object) if self.is_settled(&object.path) => batch.push(object),
+                    Some(_) => {}
+                    None => is_listed = true,
+                }
+            }
+            let checks: Vec<_> = batch.iter().map(|object| self.protect(object)).collect();
+            let results = join_all(checks).await;
+            for (object, result) in batch.into_iter().zip(results) {
+                match result {
+                    // A lifecycle rule may have deleted the object since the listing.
+                    Ok(true) | Err(StorageError::Refused { status: 404, .. }) => {}
+                    Ok(false) => return Ok(Stop::Missing(object)),
+                    Err(error) => return Err(error),
+                }
+                walk.after = object.path.get(walk.prefix.len() + 1..).unwrap_or_default().to_owned();
+            }
+            if is_listed {
+                return Ok(Stop::End);
             }
         }
+        Ok(Stop::Paused)
     }
-    Ok(pass)
-}
 
-/// Sets an object's missing flag if permitted. Returns false if the flag is still missing.
-async fn protect(
-    task: &Arc<Retention>,
-    storage: &Storage,
-    holds: &HoldSet,
-    object: &StoredObject,
-    may_set: bool,
-) -> Result<bool, StorageError> {
-    if !holds.needs_flag(storage, &object.path).await? || storage.has_legal_hold(object).await? {
-        return Ok(true);
+    /// A span that is being uploaded lacks objects, and without its map every pack would get a flag.
+    fn is_settled(&self, path: &str) -> bool {
+        !path.starts_with(&self.current) || span_of(path).is_some_and(|(span, _)| span.end.0 <= self.anchored)
     }
-    let Some(s3) = storage.s3().filter(|_| may_set) else { return Ok(false) };
-    // A long pass must not undo a release, and a flag for an imported hold would bind the neighbours.
-    let Ok(current) = recorded(task, is_explanation).await else { return Ok(false) };
-    if current != *holds && !current.needs_flag(storage, &object.path).await? {
-        return Ok(false);
-    }
-    s3.hold(object, true).await?;
-    Ok(true)
-}
 
-fn unreadable(error: impl std::fmt::Display) -> RetentionError {
-    RetentionError::Bucket(error.to_string())
+    /// Sets an object's missing flag if permitted. Returns false if the flag is still missing.
+    async fn protect(&self, object: &StoredObject) -> Result<bool, StorageError> {
+        // Attestations and bases keep arriving after a hold's last entry, so only spans are reported.
+        if (!self.may_set && span_of(&object.path).is_none())
+            || !self.holds.needs_flag(self.storage, &object.path).await?
+            || self.storage.has_legal_hold(object).await?
+        {
+            return Ok(true);
+        }
+        let Some(s3) = self.storage.s3().filter(|_| self.may_set) else { return Ok(false) };
+        s3.hold(object, true).await?;
+        Ok(true)
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Pass, StoredObject, Time};
+    use super::{FLAGS_GRACE_MICROS, PENDING, Stop, StoredObject, Time, describe};
 
     #[test]
-    fn the_next_pass_includes_every_object_without_a_flag() {
-        let mut pass = Pass { next_since: Time(50), missing: 0, example: None };
-        assert_eq!(pass.result(), Ok(()));
-        for (path, written) in [("a", 30), ("b", 10), ("c", 70)] {
-            let object = StoredObject { path: path.to_owned(), written: Time(written), ..Default::default() };
-            pass.note_missing(&object, "denied");
-        }
-        assert_eq!(pass.next_since.0, 10);
-        assert!(pass.result().unwrap_err().contains("3 of the held objects, first a (denied)"));
+    fn only_an_old_or_copied_object_without_a_flag_is_a_failure() {
+        assert_eq!(describe(&[Stop::Paused, Stop::End], 0, Time(0)).unwrap(), PENDING);
+        let path = format!("ledger/spans.2/{:020}-{:020}/pack-1", 10, 20);
+        let stops = [Stop::Missing(StoredObject { path: path.clone(), ..Default::default() }), Stop::Paused];
+        assert!(describe(&stops, 10, Time(1)).unwrap().contains(&path));
+        assert!(describe(&stops, 20, Time(1)).unwrap_err().contains(&path));
+        assert!(describe(&stops, 10, Time(FLAGS_GRACE_MICROS)).is_err());
     }
 }

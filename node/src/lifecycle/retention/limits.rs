@@ -20,13 +20,10 @@ pub(super) const HOLDS_PER_CHECK_MAX: usize = 16;
 pub(super) const IMPORTED_HOLDS_MAX: usize = assent_kernel::limits::HOLDS_MAX / 2;
 /// Objects whose legal hold flags are checked concurrently.
 pub(super) const FLAGS_AT_ONCE: usize = 8;
-/// The pause after a pass over the flags, as a multiple of its duration. Each pass lists the whole archive.
-pub(super) const FLAGS_PAUSE_FACTOR: u32 = 20;
-/// The longest such pause, far below the shortest lock.
-pub(super) const FLAGS_PAUSE_MAX: Duration = Duration::from_secs(3_600);
-const _: () = assert!(RETRY.as_secs() < FLAGS_PAUSE_MAX.as_secs());
-/// The overlap of two passes. It allows for uploads in flight and the 15 minutes of clock skew that S3 accepts.
-pub(super) const FLAGS_OVERLAP_MICROS: u64 = 30 * 60 * 1_000_000;
+/// Such batches after which the leader reads the recorded holds again and turns to new spans.
+pub(super) const FLAG_BATCHES_PER_TURN: usize = 32;
+/// The time that a scheduled `assent hold sync` has to flag a new object: half of the shortest lock.
+pub(super) const FLAGS_GRACE_MICROS: u64 = assent_kernel::limits::DAY_MICROS / 2;
 /// The interval at which all flags are read again, because other tools can clear them.
 pub(super) const FLAGS_REREAD: Duration = Duration::from_secs(86_400);
 /// The pause after each step that removes an off-boarded tenant's state. It is several times as long as the step.

@@ -140,6 +140,11 @@ impl AnchorTarget {
         &self.ledger
     }
 
+    /// The prefix of this archive's packed spans.
+    pub(crate) fn spans_prefix(&self) -> String {
+        format!("{}/{}", self.prefix, Layout::Packed.folder())
+    }
+
     /// What an operator is told while the storage is slow.
     pub fn silent(&self) -> &'static str {
         if self.location.bucket().is_some() {
