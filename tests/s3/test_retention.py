@@ -92,9 +92,11 @@ class OnMinio(BucketCase):
         self.assertIn("the bucket has a legal hold", self.program(*OFFBOARD, code=1))
 
     def test_only_an_unexplained_flag_binds_a_neighbour(self) -> None:
-        self.spans(1)
+        self.cluster.seal_seconds = 300
+        self.spans(0)
         self.assent("tenant", "create", "sued")
         self.assent("tenant", "retain", "sued", "--days", "1")
+        self.anchored()
         # The name marks the hold as imported, so it explains no flag.
         self.assent("hold", "place", "bucket/all", "--tenant", "sued", "--no-bucket")
         self.decide(1)
