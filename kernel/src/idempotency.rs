@@ -11,12 +11,12 @@ mod shares;
 use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::{Seq, TenantId, Time};
 
-use crate::command::{Command, RequestId, Role};
+use crate::command::{Command, CommandBody, RequestId, Role};
 use crate::limits::{
     REQUEST_BUCKET_SECONDS, REQUEST_FUTURE_SECONDS, REQUEST_KEPT_SECONDS, REQUEST_WINDOW_SECONDS, REQUESTS_MAX,
 };
 use crate::refusal::Refusal;
-use crate::rules::{Rules, version_in_force};
+use crate::rules::{Rules, Version, version_in_force};
 use crate::state::keys::{DecidedRecord, RequestBucketRecord, RequestRecord, RequestWindowRecord, RuledRecord};
 use crate::state::{Record, StateKey, StateRead, StateWrite};
 
@@ -39,7 +39,7 @@ pub fn lookup(state: &impl StateRead, command: &Command, now: Time) -> Result<Op
     if time.0 > now.0.saturating_add(REQUEST_FUTURE_SECONDS * MICROS) {
         return Err(Refusal::RequestIdInFuture);
     }
-    if time < window_start(now) {
+    if time < window_start(now) && ages_ids(state, command) {
         return Err(Refusal::RequestIdTooOld);
     }
     let window = window(state);
@@ -93,7 +93,12 @@ fn remember_capped(
     max: u64,
 ) {
     let mut window = window(state);
-    forget_before(state, &mut window, bucket_of(window_start(now)));
+    if ages_ids(state, command) {
+        forget_before(state, &mut window, bucket_of(window_start(now)));
+    } else if is_periodic(command) {
+        // These ids carry ledger time. If that is ahead, they would pile up and evict the callers' ids.
+        return;
+    }
     let bucket = bucket_of(command.request_id.time());
     let keeps_recent = keeps_recent(state);
     if keeps_recent && bucket < window.oldest {
@@ -136,6 +141,17 @@ fn window(state: &impl StateRead) -> RequestWindowRecord {
         Some(Record::RequestWindow(window)) => window.clone(),
         _ => RequestWindowRecord { oldest: 0, newest: 0, count: 0 },
     }
+}
+
+/// Whether ids leave the window by this command's time. Otherwise only the cap moves the window's start.
+fn ages_ids(state: &impl StateRead, command: &Command) -> bool {
+    !(command.stamp.is_unconfirmed() && Version::in_force(state).honours_unconfirmed_stamps())
+}
+
+/// Whether the leader proposes this command continually. Each is checked against the state, so it is safe to repeat.
+fn is_periodic(command: &Command) -> bool {
+    use CommandBody::{Anchored, Cosigned, Seal, Tick};
+    command.caller.role == Role::Node && matches!(command.body, Tick | Seal { .. } | Cosigned(_) | Anchored(_))
 }
 
 fn keeps_recent(state: &impl StateRead) -> bool {

@@ -180,6 +180,11 @@ impl Version {
         self.0 >= 13
     }
 
+    /// Request ids do not age by an unconfirmed stamp. Before version 13 a clock that was a day ahead got all later ids refused.
+    pub(crate) const fn honours_unconfirmed_stamps(self) -> bool {
+        self.0 >= 13
+    }
+
     /// Observe mode softens neither the baseline's replacement of a call nor its required obligations. Before version 13 the call ran as it was.
     pub(crate) const fn enforces_whole_baseline(self) -> bool {
         self.0 >= 13

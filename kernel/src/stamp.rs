@@ -68,7 +68,23 @@ impl Purpose {
     }
 }
 
+/// Start of the seed of an unconfirmed stamp; a field would change a released type and encoding. A chance match only keeps request ids longer.
+const UNCONFIRMED: [u8; 4] = *b"time";
+
 impl Stamp {
+    /// Marks the time as possibly ahead of real time, so that no request id ages by it. The seed keeps 224 random bits.
+    #[must_use]
+    pub fn unconfirmed(mut self) -> Self {
+        if let Some(start) = self.seed.first_chunk_mut::<4>() {
+            *start = UNCONFIRMED;
+        }
+        self
+    }
+
+    pub(crate) fn is_unconfirmed(&self) -> bool {
+        self.seed.starts_with(&UNCONFIRMED)
+    }
+
     /// `SHA-256("assent stamp/1\n" ‖ purpose ‖ 0 ‖ n BE ‖ seed)`, its first `N` bytes; `N` is at most 32.
     pub fn derive<const N: usize>(&self, purpose: Purpose, n: u32) -> [u8; N] {
         const { assert!(N <= 32, "a digest has 32 bytes") };

@@ -115,6 +115,24 @@ fn ids_outside_the_window_are_refused_never_decided_anew() {
 }
 
 #[test]
+fn unconfirmed_time_ages_no_id_and_revives_none() {
+    let unconfirmed = |world: &mut World, command: &Command| {
+        let mut command = again(world, command);
+        command.stamp = command.stamp.unconfirmed();
+        world.send_command(command)
+    };
+    let mut world = World::ready(6);
+    let (first, second) = (world.command(wide(), mail()), world.command(wide(), mail()));
+    world.send_command(first.clone());
+    world.clock += 48 * HOUR;
+    assert!(matches!(unconfirmed(&mut world, &second), CommandAnswer::Decided { replayed: false, .. }));
+    assert!(matches!(unconfirmed(&mut world, &first), CommandAnswer::Decided { replayed: true, .. }));
+    // A confirmed stamp forgets both.
+    world.send(wide(), mail());
+    assert_eq!(unconfirmed(&mut world, &first), CommandAnswer::Refused(Refusal::RequestIdTooOld));
+}
+
+#[test]
 fn the_window_of_ids_ends_to_the_millisecond() {
     let says = |world: &mut World, millis: u64| {
         let mut command = world.command(wide(), mail());
