@@ -7,6 +7,7 @@ mod apply;
 mod base_state;
 mod batching;
 mod broken_backup;
+mod clock_jump;
 mod cluster_init;
 mod command_line;
 mod compiled_policies;

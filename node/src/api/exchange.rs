@@ -6,7 +6,7 @@ use assent_kernel::command::{Caller, Command, CommandBody, IdentityCommand, Role
 use assent_kernel::decide::{Decision, decide, prepare};
 use assent_kernel::refusal::Refusal;
 use assent_kernel::state::keys::{CredentialTermsRecord, IssuersRecord};
-use assent_ledger::ids::TenantId;
+use assent_ledger::ids::{TenantId, Time};
 use assent_proto::v1::{CommandResponse, ExchangeTokenRequest, ExchangeTokenResponse};
 use assent_requests::field;
 use tonic::metadata::MetadataMap;
@@ -56,7 +56,10 @@ impl Api {
             token_hash: field::hash("token_hash", &request.token_hash)?,
         };
         let trusted = IssuersRecord::of(self.node.store().view().as_ref(), &exchange.tenant);
-        let token = self.issuers.verify(&trusted, exchange, self.node.now()).await?;
+        let times = self.node.clock().times();
+        let mut token = self.issuers.verify(&trusted, exchange, times.external).await?;
+        // The kernel compares the expiry with ledger time.
+        token.token_expires = Time(token.token_expires.0.saturating_add(times.lead_micros())).min(Time::MAX);
         let (tenant, credential) = (TenantId::system(), ACTOR.to_owned());
         let caller = Caller { tenant, subject: None, attested: true, role: Role::Node, credential };
         let body = CommandBody::Identity(Box::new(IdentityCommand::ExchangeToken(token.clone())));

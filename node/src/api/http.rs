@@ -1,6 +1,7 @@
 //! Health and metrics over plain HTTP. Live means that the process works; ready means that it should be sent requests.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use axum::Router;
@@ -163,7 +164,8 @@ impl Api {
             .chain(endorse)
             .chain(self.node.too_few_signers())
             .chain(key_rotation::progress(&self.node.key_rotation()));
-        let others = clock.into_iter().chain(erasure).chain(storage).chain(keys);
+        let time = self.node.clock().trouble(!self.node.is_local.load(Ordering::Relaxed));
+        let others = time.into_iter().chain(clock).chain(erasure).chain(storage).chain(keys);
         let tasks = self.node.tasks.warnings();
         let moved = relocation::warning(&self.node.discovery());
         sick.chain(self.node.formation().key_mismatch()).chain(moved).chain(others).chain(tasks).collect()

@@ -205,7 +205,7 @@ impl Peer for PeerService {
         let call = request.into_inner();
         let body = self.raft_call(&call).await?.into();
         // This node's own clock, not the ledger's time: the leader makes that of what all say.
-        let clock_micros = self.node.clock().own().now().0;
+        let clock_micros = self.node.clock().steady().now().0;
         let declines_to_lead = self.node.declines_to_lead();
         let sick = self.node.sickness().is_poor_successor();
         let leader = self.node.raft().server_metrics().borrow_watched().current_leader;

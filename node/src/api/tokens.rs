@@ -34,8 +34,10 @@ impl Api {
             true => redeemed_by == Some(audience),
             false => response.redemption.is_none(),
         };
-        let issued = self.node.now().0 / MICROS;
-        let expires = (redeemable.0 / MICROS).min(issued + LIFE_SECONDS_MAX);
+        // Tools check the token with their own clocks.
+        let times = self.node.clock().times();
+        let (issued, lead) = (times.external.0 / MICROS, times.ledger.0.saturating_sub(times.external.0));
+        let expires = (redeemable.0.saturating_sub(lead) / MICROS).min(issued + LIFE_SECONDS_MAX);
         if is_others || !is_due || expires <= issued {
             return Ok(None);
         }

@@ -61,7 +61,7 @@ fn command(store: &Store, lineage: &Lineage) -> Command {
     let (tenant, credential) = (TenantId::system(), "node/restore".to_owned());
     Command {
         request_id: RequestId::new(time.0 / 1_000, random::bytes()),
-        stamp: Stamp { time, seed: random::bytes() },
+        stamp: Stamp { time, seed: random::bytes() }.unconfirmed(),
         caller: Caller { tenant, subject: None, attested: true, role: Role::Node, credential },
         body: CommandBody::Control(Box::new(ControlCommand::RecordRestore {
             lineage: lineage.number,

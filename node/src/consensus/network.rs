@@ -245,7 +245,7 @@ impl PeerConnection {
         let (vote, known) = (beat.vote, beat.prev_log_id);
         self.network.peers.acknowledged(self.target, &vote, known);
         let call = RaftCall {
-            clock_micros: self.network.clock.now().0,
+            clock_micros: self.network.clock.times().wall.0,
             acknowledged: known.is_some(),
             dialing: self.network.reach.dialing(self.target).into(),
             lacks_successor: self.network.reach.lacks_successor(),

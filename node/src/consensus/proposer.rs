@@ -31,9 +31,16 @@ impl Proposer {
         self.clock.now()
     }
 
+    /// The time for irreversible work.
+    pub fn confirmed(&self) -> Time {
+        self.clock.times().confirmed
+    }
+
     /// Time and randomness for one command.
     pub fn stamp(&self) -> Stamp {
-        Stamp { time: self.now(), seed: random::bytes() }
+        let times = self.clock.times();
+        let stamp = Stamp { time: times.ledger, seed: random::bytes() };
+        if times.is_unconfirmed() { stamp.unconfirmed() } else { stamp }
     }
 
     /// A command with a new request id.

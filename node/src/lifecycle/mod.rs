@@ -8,3 +8,4 @@ pub mod pruning;
 pub(crate) mod retention;
 pub(crate) mod scrubbing;
 pub(crate) mod ticker;
+pub(crate) mod timekeeper;

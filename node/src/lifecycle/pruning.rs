@@ -20,6 +20,7 @@ use crate::store::anchor::AnchorTarget;
 use crate::store::disk_space::Room;
 use crate::store::fence::Fence;
 use crate::store::seals::SealRow;
+use crate::support::clock::LedgerClock;
 use crate::support::shutdown::Shutdown;
 
 const CHECK_EVERY: Duration = Duration::from_secs(1);
@@ -63,6 +64,7 @@ pub(crate) struct Pruner {
     pub raft: RaftHandle,
     pub leadership: Arc<Leadership>,
     pub proposer: Proposer,
+    pub clock: LedgerClock,
     pub room: Arc<Room>,
     pub gate: WriteGate,
     pub fence: Arc<Fence>,
@@ -165,9 +167,12 @@ fn expire(task: &Pruner) -> Result<(), StoreError> {
 /// Prunes what is due. Returns whether a full disk is waiting for ledger time: a span is due by the clock, but not by the last entry.
 fn prune(task: &Pruner) -> Result<bool, StoreError> {
     let Some(keep) = task.config.history.keep else { return Ok(false) };
-    let (recorded, due) = (task.store.view().progress().unwrap_or_default().time, keep + keep / ROUNDS_PER_WINDOW);
+    let (confirmed, due) = (task.proposer.confirmed(), keep + keep / ROUNDS_PER_WINDOW);
+    let recorded = task.store.view().progress().unwrap_or_default().time;
+    // Entries may have been stamped while all clocks were ahead.
+    let recorded = if task.clock.guard().is_some() { recorded.min(confirmed) } else { recorded };
     if prunable(task, recorded, due, 1)?.is_empty() {
-        return Ok(!task.room.is_enough() && !prunable(task, task.proposer.now(), due, 1)?.is_empty());
+        return Ok(!task.room.is_enough() && !prunable(task, confirmed, due, 1)?.is_empty());
     }
     if !locate(task)? {
         return Ok(false);

@@ -36,6 +36,7 @@ use crate::lifecycle::key_rotation::RotationStatus;
 use crate::lifecycle::last_use::LastUses;
 use crate::lifecycle::payload_reads::PayloadReads;
 use crate::lifecycle::pruning::HistoryStatus;
+use crate::lifecycle::timekeeper;
 use crate::membership::{self, Formation};
 use crate::seal::cosigner::Cosigner;
 use crate::seal::lineage::Lineages;
@@ -191,7 +192,7 @@ impl Node {
         let anchor = AnchorTarget::new(&config.anchor, &config.origin);
         let (store, raft_log) = open_data(&config, &storage_key, &fence).await?;
         let traces = Traces::start(&config.telemetry, &config.name).map_err(failed)?;
-        let clock = LedgerClock::new(clock);
+        let clock = timekeeper::load(clock, &config.data_dir, &store);
         let network = PeerNetwork::new(tls.clone(), config.origin.as_str(), &config.raft, clock.clone());
         let network = network.tracing(traces.clone()).keyed(&membership::fingerprint(&storage_key, &config.origin));
         let raft = start_raft(identity.id, &config, &store, &raft_log, &network, &fence, &traces).await?;
@@ -209,8 +210,8 @@ impl Node {
         let (batcher, gather) = Batcher::with_task(raft.clone(), receipts.clone(), &config.limits);
         let batcher =
             batcher.for_store(&store).with_write_gate(leadership.gate().clone()).with_disk_guard(room.clone());
-        let cosigner =
-            Cosigner::load(origin, id, identity.cosigner, &config.data_dir, store.clone(), fence.clone(), clock.own());
+        let (key, steady) = (identity.cosigner, clock.steady());
+        let cosigner = Cosigner::load(origin, id, key, &config.data_dir, store.clone(), fence.clone(), steady);
         let node = Arc::new(Node {
             is_local: AtomicBool::new(false),
             last_uses: Arc::new(LastUses::open(&config.data_dir)),

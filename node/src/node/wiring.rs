@@ -16,6 +16,7 @@ use crate::lifecycle::pruning::{self, Pruner};
 use crate::lifecycle::retention::{self, Retention};
 use crate::lifecycle::scrubbing::{self, Scrubber};
 use crate::lifecycle::ticker::{self, Ticker};
+use crate::lifecycle::timekeeper::{self, Timekeeper};
 use crate::membership::{self, Discovery, relocation};
 use crate::seal::attester::{self, Attester};
 use crate::seal::lineage;
@@ -43,6 +44,7 @@ impl Node {
         if config.anchor.is_attested() {
             tasks.spawn("attestation", attester::attest_checkpoints(self.attester()));
         }
+        tasks.spawn("clock", timekeeper::run(handles! { self => Timekeeper: config, store, clock, anchor, shutdown }));
         tasks.spawn("ticker", ticker::run(self.ticker()));
         tasks.spawn("retention", retention::run(self.retention()));
         tasks.spawn("erasure", erasure::run(self.eraser()));
@@ -105,21 +107,21 @@ impl Node {
 
     pub(crate) fn uploader(&self) -> Uploader {
         handles! { self => Uploader:
-            config, store, leadership, proposer, log_keys, anchor, lineages, archive, backup, shutdown
+            config, store, leadership, proposer, clock, log_keys, anchor, lineages, archive, backup, shutdown
         }
     }
 
     pub(crate) fn state_uploader(&self) -> StateUploader {
-        handles! { self => StateUploader: id, store, lineages, shutdown }
+        handles! { self => StateUploader: id, store, clock, lineages, shutdown }
     }
 
     pub(crate) fn attester(&self) -> Attester {
-        handles! { self => Attester: config, store, leadership, log_keys, lineages, archive, shutdown }
+        handles! { self => Attester: config, store, leadership, clock, log_keys, lineages, archive, shutdown }
     }
 
     pub(crate) fn gate_opener(&self) -> GateOpener {
         handles! { self => GateOpener:
-            config, store, raft, network, leadership, gate, fence, anchor, lineages, shutdown
+            config, store, raft, network, leadership, clock, gate, fence, anchor, lineages, shutdown
         }
     }
 
@@ -153,7 +155,7 @@ impl Node {
 
     pub(crate) fn pruner(&self) -> Arc<Pruner> {
         Arc::new(handles! { self => Pruner:
-            config, store, raft, leadership, proposer, room, gate, fence, anchor, history, shutdown
+            config, store, raft, leadership, proposer, clock, room, gate, fence, anchor, history, shutdown
         })
     }
 

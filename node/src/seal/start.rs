@@ -23,6 +23,7 @@ use crate::store::anchor::AnchorTarget;
 use crate::store::anchor::attended;
 use crate::store::fence::Fence;
 use crate::store::replication::types::Member;
+use crate::support::clock::LedgerClock;
 use crate::support::shutdown::Shutdown;
 
 #[doc(hidden)]
@@ -41,6 +42,7 @@ const OVERRIDE: &str = "or continue without it: assent cluster resume --because 
 
 /// The handles that opening the gate needs.
 pub(crate) struct GateOpener {
+    pub clock: LedgerClock,
     pub config: Arc<Config>,
     pub store: Arc<Store>,
     pub raft: RaftHandle,
@@ -78,6 +80,7 @@ async fn compare_here(task: &GateOpener) {
     if task.leadership.catch_up().await.is_err() {
         return;
     }
+    task.clock.observe(task.store.view().progress().unwrap_or_default().time);
     let slow = || task.gate.hold(format!("{}; fix it, {OVERRIDE}", task.anchor.silent()));
     let unreadable = |error: &dyn core::fmt::Display| {
         format!("the ledger cannot be compared with its archive ({error}); fix it, {OVERRIDE}")

@@ -5,6 +5,15 @@ use std::sync::{Arc, PoisonError, RwLock};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use assent_ledger::ids::Time;
+use rustix::time::{ClockId, clock_gettime};
+
+use super::clock_guard::{GRACE, Guard, MINUTE, Reading, STEP_MAX};
+
+/// The clock that counts sleep and cannot be set.
+#[cfg(target_os = "linux")]
+const UPTIME: ClockId = ClockId::Boottime;
+#[cfg(not(target_os = "linux"))]
+const UPTIME: ClockId = ClockId::Monotonic;
 
 /// An answer that took longer says too little about the other clock.
 const ROUND_TRIP_MAX: Duration = Duration::from_secs(1);
@@ -14,6 +23,11 @@ const ROUND_TRIP_MAX: Duration = Duration::from_secs(1);
 pub trait Clock: Send + Sync {
     /// The present moment.
     fn now(&self) -> Time;
+
+    /// Time elapsed since a fixed moment, which reveals the steps of [`Clock::now`]. A clock without it is trusted however it moves.
+    fn uptime(&self) -> Option<Duration> {
+        None
+    }
 }
 
 /// The operating system's clock.
@@ -25,16 +39,73 @@ impl Clock for SystemClock {
         let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         Time(micros(since))
     }
+
+    fn uptime(&self) -> Option<Duration> {
+        let time = clock_gettime(UPTIME);
+        Some(Duration::new(u64::try_from(time.tv_sec).ok()?, u32::try_from(time.tv_nsec).ok()?))
+    }
+}
+
+/// A node's own clock without the steps that its [`Guard`] ignores.
+struct SteadyClock {
+    raw: Arc<dyn Clock>,
+    guard: Option<RwLock<Guard>>,
+}
+
+impl SteadyClock {
+    fn guard(&self) -> Option<Guard> {
+        let last = *self.guard.as_ref()?.read().unwrap_or_else(PoisonError::into_inner);
+        Some(last.at(read(self.raw.as_ref())?))
+    }
+
+    fn time(&self, guard: Option<Guard>) -> Time {
+        guard.map_or_else(|| self.raw.now(), |guard| Time(guard.steady))
+    }
+}
+
+impl Clock for SteadyClock {
+    fn now(&self) -> Time {
+        self.time(self.guard())
+    }
+}
+
+fn read(clock: &dyn Clock) -> Option<Reading> {
+    clock.uptime().map(|uptime| Reading { wall: clock.now().0, uptime: micros(uptime) })
+}
+
+/// The times that a node goes by, at one moment. They are equal while the clocks are right.
+#[derive(Clone, Copy)]
+pub(crate) struct Times {
+    /// The median of the voters' clocks.
+    pub wall: Time,
+    /// The time of stamps, which keeps advancing while the ledger is ahead of the clocks.
+    pub ledger: Time,
+    /// The time for irreversible work.
+    pub confirmed: Time,
+    /// The time for tokens that other systems issue or check. Setting the clocks back does not revive an expired one.
+    pub external: Time,
+}
+
+impl Times {
+    /// Whether ledger time may be far ahead of real time.
+    pub fn is_unconfirmed(self) -> bool {
+        self.ledger.0.saturating_sub(self.confirmed.0) > STEP_MAX
+    }
+
+    /// The lead of ledger time over external time. It is rounded down to minutes, so that a retry almost always gets the same one.
+    pub fn lead_micros(self) -> u64 {
+        self.ledger.0.saturating_sub(self.external.0) / MINUTE * MINUTE
+    }
 }
 
 /// The ledger's time: the median of the voters' clocks, so that no single clock moves it.
 ///
-/// Ledger time never goes back, so that one command that is stamped a day ahead would stop the clock for a day. What the others' clocks say
+/// Ledger time never goes back, so one command that is stamped a day ahead would misdate all later entries. What the others' clocks say
 /// comes with their answers, votes included: a new leader has heard from a majority. Between two answers it is advanced by this
 /// machine's monotonic clock, which no operator and no time server sets.
 #[derive(Clone)]
 pub struct LedgerClock {
-    own: Arc<dyn Clock>,
+    own: Arc<SteadyClock>,
     started: Instant,
     heard: Arc<RwLock<Heard>>,
 }
@@ -44,19 +115,70 @@ pub struct LedgerClock {
 struct Heard {
     voters: BTreeSet<u64>,
     clocks: BTreeMap<u64, i64>,
-    /// The ledger's time as the present leader reckons it.
+    /// The voters' median according to the present leader.
     leader: Option<i64>,
 }
 
 impl LedgerClock {
     /// Over this node's own clock; nothing is known of others yet.
     pub fn new(own: Arc<dyn Clock>) -> Self {
-        LedgerClock { own, started: Instant::now(), heard: Arc::default() }
+        let guard = read(own.as_ref()).map(Guard::new).map(RwLock::new);
+        LedgerClock { own: Arc::new(SteadyClock { raw: own, guard }), started: Instant::now(), heard: Arc::default() }
     }
 
     /// This node's own clock.
     pub fn own(&self) -> Arc<dyn Clock> {
+        self.own.raw.clone()
+    }
+
+    /// This node's own clock without unconfirmed steps.
+    pub(crate) fn steady(&self) -> Arc<dyn Clock> {
         self.own.clone()
+    }
+
+    /// The guard's present state, if the clock has an uptime.
+    pub(crate) fn guard(&self) -> Option<Guard> {
+        self.own.guard()
+    }
+
+    /// Advances the guard to the present, and changes it.
+    pub(crate) fn update(&self, change: impl FnOnce(&mut Guard)) {
+        let Some(guard) = &self.own.guard else { return };
+        let mut guard = guard.write().unwrap_or_else(PoisonError::into_inner);
+        if let Some(reading) = read(self.own.raw.as_ref()) {
+            *guard = guard.at(reading);
+            change(&mut guard);
+        }
+    }
+
+    /// Records the time of the newest entry.
+    pub(crate) fn observe(&self, recorded: Time) {
+        self.update(|guard| guard.floor = guard.floor.max(recorded.0));
+    }
+
+    /// The time from which a span's locks count: its seal's, unless that is ahead of this node's clock, which uploads compare with the bucket's.
+    pub(crate) fn lock_start(&self, sealed: Time) -> Time {
+        let own = read(self.own.raw.as_ref()).map(|reading| reading.wall);
+        own.filter(|own| sealed.0.saturating_sub(*own) > GRACE).map_or(sealed, Time)
+    }
+
+    /// Why this node does not simply follow its clock. Unconfirmed downtime is reported only if `is_always_on`.
+    pub(crate) fn trouble(&self, is_always_on: bool) -> Option<String> {
+        let (guard, times) = (self.guard()?, self.times());
+        let lead = times.ledger.0.saturating_sub(times.wall.0);
+        let unconfirmed = guard.steady.saturating_sub(guard.confirmed);
+        let cause = if guard.stepped.is_some() {
+            "this node's clock stepped forward, and the step is ignored for now; correct it before any restart"
+                .to_owned()
+        } else if lead > STEP_MAX {
+            format!("ledger time is {} s ahead of the clocks: they were ahead, or are behind now", lead / 1_000_000)
+        } else if is_always_on && unconfirmed > 24 * GRACE {
+            let seconds = unconfirmed / 1_000_000;
+            format!("this node's clock is {seconds} s ahead of the confirmed time, which delays expiry and pruning")
+        } else {
+            return None;
+        };
+        Some(format!("{cause}; see docs/operating/clocks.md"))
     }
 
     /// Names the nodes whose clocks count. What was heard of others is kept: they may become voters.
@@ -74,7 +196,7 @@ impl LedgerClock {
         self.heard.write().unwrap_or_else(PoisonError::into_inner).clocks.insert(node, at);
     }
 
-    /// Takes in the ledger's time as the leader reckons it.
+    /// Records the voters' median according to the leader.
     pub fn heard_leader(&self, time: Time) {
         if time.0 != 0 {
             let at = self.anchored(time, Instant::now());
@@ -84,7 +206,20 @@ impl LedgerClock {
 
     /// The ledger's time: what the leader stamps with.
     pub fn now(&self) -> Time {
-        let own = signed(self.own.now());
+        self.times().ledger
+    }
+
+    /// Ledger time and its relatives, from one reading of the clock.
+    pub(crate) fn times(&self) -> Times {
+        let guard = self.guard();
+        let wall = self.median_with(signed(self.own.time(guard)));
+        let Some(guard) = guard else { return Times { wall, ledger: wall, confirmed: wall, external: wall } };
+        let ledger = wall.max(Time(guard.floor));
+        let confirmed = wall.min(Time(guard.confirmed.saturating_add(GRACE)));
+        Times { wall, ledger, confirmed, external: Time(guard.confirmed).clamp(wall, ledger) }
+    }
+
+    fn median_with(&self, own: i64) -> Time {
         let elapsed = self.elapsed(Instant::now());
         let heard = self.heard.read().unwrap_or_else(PoisonError::into_inner);
         let others = heard.clocks.iter().filter(|(node, _)| heard.voters.contains(node));
@@ -97,10 +232,10 @@ impl LedgerClock {
     /// A leader compares itself with the median of the voters, any other node with what its leader says.
     pub fn ahead_micros(&self, leads: bool) -> i64 {
         let led = self.heard.read().unwrap_or_else(PoisonError::into_inner).leader.filter(|_| !leads);
-        let own = signed(self.own.now());
+        let own = signed(self.own.raw.now());
         let ledger = match led {
             Some(at) => at.saturating_add(self.elapsed(Instant::now())),
-            None => signed(self.now()),
+            None => signed(self.times().wall),
         };
         own.saturating_sub(ledger)
     }
@@ -202,6 +337,27 @@ mod tests {
         // The other clock was read 400 ms after the question: that much of the time since then has passed already.
         let (before, now, after) = (micros(asked.elapsed()), clock.now().0, micros(asked.elapsed()));
         assert!((NOON + before - 1..=NOON + after + 1).contains(&(now + 400_000)), "{now}");
+    }
+
+    #[test]
+    fn irreversible_work_follows_neither_a_ledger_that_is_ahead_nor_an_unconfirmed_clock() {
+        struct Frozen;
+        impl Clock for Frozen {
+            fn now(&self) -> Time {
+                Time(NOON)
+            }
+            fn uptime(&self) -> Option<Duration> {
+                Some(Duration::ZERO)
+            }
+        }
+        let clock = LedgerClock::new(Arc::new(Frozen));
+        assert!(!clock.times().is_unconfirmed() && clock.trouble(true).is_none());
+        clock.observe(Time(NOON + DAY));
+        let times = clock.times();
+        assert_eq!((times.ledger.0, times.confirmed.0, times.lead_micros()), (NOON + DAY, NOON, DAY));
+        assert_eq!((clock.lock_start(times.ledger), clock.lock_start(Time(7))), (Time(NOON), Time(7)));
+        clock.update(|guard| guard.confirmed = NOON - DAY);
+        assert_eq!(clock.times().confirmed.0, NOON - DAY + GRACE);
     }
 
     #[test]

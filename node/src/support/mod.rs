@@ -2,6 +2,7 @@
 
 pub mod cipher;
 pub mod clock;
+pub(crate) mod clock_guard;
 pub mod diagnosis;
 pub mod files;
 pub mod open_files;

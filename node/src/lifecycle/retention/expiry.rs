@@ -25,7 +25,7 @@ const fn round(now: Time, has_expired_before: bool) -> u64 {
 
 /// Records everything that is due in the current round.
 pub(super) async fn record_due(task: &Arc<Retention>, tenant: &TenantId) -> Result<(), RetentionError> {
-    let now = round(task.proposer.now(), ExpiredRecord::of(task.store.view().as_ref(), tenant).is_some());
+    let now = round(task.proposer.confirmed(), ExpiredRecord::of(task.store.view().as_ref(), tenant).is_some());
     while let Some(mut due) = read(task, tenant, move |task, tenant| first_due(task, tenant, now)).await? {
         let mut check = BucketCheck::new(tenant.clone(), due.start);
         while check.advance(task, due.end).await? {

@@ -14,6 +14,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Instant;
 
+use assent_kernel::limits::DAY_MICROS;
 use assent_kernel::state::keys::RetentionPolicyRecord;
 use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::ids::{TenantId, Time};
@@ -63,7 +64,11 @@ async fn expire(task: &Arc<Retention>) {
                 failures.insert(tenant.clone(), (Instant::now(), error.to_string()));
             }
         }
-        let trouble = failures.values().next().map(|(_, error)| format!("expired payloads are being kept: {error}"));
+        let is_late =
+            !tenants.is_empty() && task.proposer.now().0.saturating_sub(task.proposer.confirmed().0) > DAY_MICROS;
+        let late = is_late.then_some("the time is not confirmed; see docs/operating/clocks.md");
+        let cause = failures.values().next().map(|(_, error)| error.as_str()).or(late);
+        let trouble = cause.map(|cause| format!("expired payloads are being kept: {cause}"));
         task.archive.set_expiry_trouble(trouble);
         pause(tenants.len()).await;
     }
