@@ -122,6 +122,7 @@ fn unconfirmed_time_ages_no_id_and_revives_none() {
         world.send_command(command)
     };
     let mut world = World::ready(6);
+    crate::version_12::activate_version(&mut world, 13);
     let (first, second) = (world.command(wide(), mail()), world.command(wide(), mail()));
     world.send_command(first.clone());
     world.clock += 48 * HOUR;
