@@ -107,16 +107,16 @@ impl Node {
 
     pub(crate) fn uploader(&self) -> Uploader {
         handles! { self => Uploader:
-            config, store, leadership, proposer, clock, log_keys, anchor, lineages, archive, backup, shutdown
+            config, store, leadership, proposer, log_keys, anchor, lineages, archive, backup, shutdown
         }
     }
 
     pub(crate) fn state_uploader(&self) -> StateUploader {
-        handles! { self => StateUploader: id, store, clock, lineages, shutdown }
+        handles! { self => StateUploader: id, store, lineages, shutdown }
     }
 
     pub(crate) fn attester(&self) -> Attester {
-        handles! { self => Attester: config, store, leadership, clock, log_keys, lineages, archive, shutdown }
+        handles! { self => Attester: config, store, leadership, log_keys, lineages, archive, shutdown }
     }
 
     pub(crate) fn gate_opener(&self) -> GateOpener {

@@ -25,7 +25,6 @@ use crate::seal::lineage::Lineages;
 use crate::seal::uploader::ArchiveAccess;
 use crate::store::Store;
 use crate::store::seals::SealRow;
-use crate::support::clock::LedgerClock;
 use crate::support::shutdown::Shutdown;
 
 #[doc(hidden)]
@@ -51,7 +50,6 @@ struct Outsider<'a> {
 
 /// The handles of the attester.
 pub(crate) struct Attester {
-    pub clock: LedgerClock,
     pub config: Arc<Config>,
     pub store: Arc<Store>,
     pub leadership: Arc<Leadership>,
@@ -125,7 +123,7 @@ impl Outsider<'_> {
         task.lineages
             .archive()
             .await?
-            .attest(SpanName { start: row.start, end: row.size }, task.clock.lock_start(row.time), kind, bytes)
+            .attest(SpanName { start: row.start, end: row.size }, row.time, kind, bytes)
             .await?;
         self.attested = row.size;
         Ok(())

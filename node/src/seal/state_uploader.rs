@@ -16,7 +16,6 @@ use super::sealer::{SealError, other};
 use crate::seal::lineage::Lineages;
 use crate::store::Store;
 use crate::store::bases::CapturedState;
-use crate::support::clock::LedgerClock;
 use crate::support::runtime::run_blocking;
 use crate::support::shutdown::Shutdown;
 
@@ -28,7 +27,6 @@ const PAUSES_SECONDS: [u64; 8] = [0, 1, 5, 30, 120, 600, 3600, 4 * 3600];
 
 /// The handles of the task.
 pub(crate) struct StateUploader {
-    pub clock: LedgerClock,
     pub id: NodeId,
     pub store: Arc<Store>,
     pub lineages: Lineages,
@@ -78,13 +76,11 @@ async fn upload(task: &StateUploader, state: &CapturedState) -> Result<(), SealE
         let mut extents: Vec<_> = parts.iter().flat_map(|part| part.extents.clone()).rev().collect();
         for number in 0..total.div_ceil(OBJECT_BYTES) {
             let bytes = run_blocking(|| next_object(&state.file, &mut extents)).map_err(other)?;
-            target
-                .put_state(&object_path(size, days, number), bytes.into(), days, task.clock.lock_start(state.time))
-                .await?;
+            target.put_state(&object_path(size, days, number), bytes.into(), days, state.time).await?;
         }
     }
     let days = class_of(&TenantId::system());
-    Ok(target.put_state(&index_path(size), index.to_string().into(), days, task.clock.lock_start(state.time)).await?)
+    Ok(target.put_state(&index_path(size), index.to_string().into(), days, state.time).await?)
 }
 
 /// Reads one object's bytes, consuming a stack of the file's ranges.

@@ -31,7 +31,6 @@ use crate::store::Store;
 use crate::store::anchor::{AnchorTarget, archive_of, attended};
 use crate::store::seals::{CosignedRow, SealRow};
 use crate::store::span;
-use crate::support::clock::LedgerClock;
 use crate::support::shutdown::Shutdown;
 
 #[doc(hidden)]
@@ -119,7 +118,6 @@ impl ArchiveAccess {
 
 /// The handles of the uploader.
 pub(crate) struct Uploader {
-    pub clock: LedgerClock,
     pub config: Arc<Config>,
     pub store: Arc<Store>,
     pub leadership: Arc<Leadership>,
@@ -278,8 +276,7 @@ async fn upload(
     let base = tokio::task::spawn_blocking(move || base::build(&store, &seal)).await.map_err(other)??;
     let names: Vec<SpanObject> = made.objects.iter().map(|(object, _)| *object).collect();
     let notes = [(SpanObject::Checkpoint, checkpoint.to_bytes()), (SpanObject::Manifest, made.manifest.to_bytes())];
-    let (mut upload, mut kept) =
-        (target.upload(made.folder, &names, task.clock.lock_start(row.time)).await?, Vec::new());
+    let (mut upload, mut kept) = (target.upload(made.folder, &names, row.time).await?, Vec::new());
     for (object, bytes) in made.objects.into_iter().chain(notes) {
         if let (SpanObject::Manifest, Some(base)) = (object, &base) {
             upload.put_base(base).await?;

@@ -156,12 +156,6 @@ impl LedgerClock {
         self.update(|guard| guard.floor = guard.floor.max(recorded.0));
     }
 
-    /// The time from which a span's locks count: its seal's, unless that is ahead of this node's clock, which uploads compare with the bucket's.
-    pub(crate) fn lock_start(&self, sealed: Time) -> Time {
-        let own = read(self.own.raw.as_ref()).map(|reading| reading.wall);
-        own.filter(|own| sealed.0.saturating_sub(*own) > GRACE).map_or(sealed, Time)
-    }
-
     /// Why this node does not simply follow its clock. Unconfirmed downtime is reported only if `is_always_on`.
     pub(crate) fn trouble(&self, is_always_on: bool) -> Option<String> {
         let (guard, times) = (self.guard()?, self.times());
@@ -355,7 +349,6 @@ mod tests {
         clock.observe(Time(NOON + DAY));
         let times = clock.times();
         assert_eq!((times.ledger.0, times.confirmed.0, times.lead_micros()), (NOON + DAY, NOON, DAY));
-        assert_eq!((clock.lock_start(times.ledger), clock.lock_start(Time(7))), (Time(NOON), Time(7)));
         clock.update(|guard| guard.confirmed = NOON - DAY);
         assert_eq!(clock.times().confirmed.0, NOON - DAY + GRACE);
     }

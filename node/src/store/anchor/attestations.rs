@@ -20,6 +20,7 @@ impl AnchorTarget {
     ) -> Result<(), AnchorError> {
         let objects: Vec<SpanObject> = self.objects_of(span).await?.into_keys().collect();
         let path = format!("{}/{FOLDER}/{}", self.prefix, AttestationName::of(span.end, kind, &bytes));
+        let sealed = self.lock_start(sealed).await?;
         self.write(&path, bytes.into(), self.shared_lock(&objects, sealed)).await
     }
 

@@ -10,6 +10,7 @@ use super::{AnchorError, AnchorTarget};
 impl AnchorTarget {
     /// Writes an object below the spans' prefix, locked like a pack of the class `days`.
     pub(crate) async fn put_state(&self, path: &str, bytes: Bytes, days: u32, sealed: Time) -> Result<(), AnchorError> {
+        let sealed = self.lock_start(sealed).await?;
         let lock = self.locks.as_ref().and_then(|locks| locks.of_class(days, sealed));
         self.write(&format!("{}/{path}", self.prefix), bytes, lock).await
     }

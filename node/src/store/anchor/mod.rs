@@ -24,6 +24,7 @@ use futures::TryStreamExt;
 use tokio::sync::OnceCell;
 
 use crate::config::{Anchor, LockSettings};
+use crate::support::clock_guard::GRACE;
 pub use lineages::{archive_of, signed};
 
 /// How long the storage may take for one step before that counts as a failure.
@@ -172,13 +173,24 @@ impl AnchorTarget {
         Ok(self.storage().await?.policy().await?)
     }
 
-    /// Begins or continues to write a span that has these objects. Locks count from the seal's time, so that a retry makes the same ones.
+    /// The time from which locks count: the seal's, so that a retry makes the same ones, unless the bucket confirms that it is in the future.
+    async fn lock_start(&self, sealed: Time) -> Result<Time, AnchorError> {
+        let before = assent_storage::now();
+        // `policy` fails if this machine's clock is behind the bucket's, which would shorten the lock.
+        if sealed.0.saturating_sub(before.0) <= GRACE || self.policy().await?.is_none() {
+            return Ok(sealed);
+        }
+        Ok(before.max(assent_storage::now()).min(sealed))
+    }
+
+    /// Begins or continues to write a span that has these objects.
     pub async fn upload(
         &self,
         folder: SpanFolder,
         objects: &[SpanObject],
         sealed: Time,
     ) -> Result<SpanUpload<'_>, AnchorError> {
+        let sealed = self.lock_start(sealed).await?;
         let (shared, there) = (self.shared_lock(objects, sealed), self.objects(folder).await?);
         Ok(SpanUpload { target: self, folder, sealed, shared, system_class: system_class(objects), there })
     }
