@@ -93,7 +93,8 @@ fn remember_capped(
     max: u64,
 ) {
     let mut window = window(state);
-    if ages_ids(state, command) {
+    // The first command always sets the start, or a later one would visit every minute since 1970.
+    if window.oldest == 0 || ages_ids(state, command) {
         forget_before(state, &mut window, bucket_of(window_start(now)));
     } else if is_periodic(command) {
         // These ids carry ledger time. If that is ahead, they would pile up and evict the callers' ids.

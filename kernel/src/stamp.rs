@@ -11,7 +11,7 @@ record! {
     pub struct Stamp {
         /// The leader's clock when it accepted the command; apply never lets time decrease.
         pub time: Time,
-        /// 32 bytes from the leader's random generator; secret until derived values are published.
+        /// 32 bytes from the leader's random generator; secret until derived values are published. [`Stamp::unconfirmed`] sets the first four.
         pub seed: [u8; 32],
     }
 }
