@@ -31,7 +31,8 @@ impl Clock for Stepped {
 async fn is_replayed(node: &DevNode, time: Time, number: u8) -> bool {
     let (tenant, credential) = (TenantId::system(), "operator".to_owned());
     let caller = Caller { tenant, subject: None, attested: true, role: Role::Operator, credential };
-    let source = format!("name: clock\nversion: \"{number}\"\n").into_bytes();
+    let source =
+        format!("name: clock\nversion: '{number}'\nrules: [{{id: all, match: {{}}, decision: deny}}]\n").into_bytes();
     let body = CommandBody::OfferBundle(OfferedSource { tenant: TenantId::system(), source });
     node.gate().opened().await;
     let command =

@@ -11,14 +11,15 @@ use crate::config::Config;
 use crate::store::Store;
 use crate::store::anchor::{AnchorError, AnchorTarget};
 use crate::support::clock::{Clock, LedgerClock};
-use crate::support::clock_guard::{GRACE, Guard};
+use crate::support::clock_guard::{GRACE, Guard, MINUTE};
 use crate::support::files;
 use crate::support::shutdown::Shutdown;
 
 const FILE: &str = "node/confirmed-time";
 const OBSERVE_EVERY: Duration = Duration::from_millis(500);
 const ASK_EVERY: Duration = Duration::from_secs(5);
-const SAVE_EVERY: Duration = Duration::from_secs(60);
+/// The change of the confirmed time that is worth saving. A node that is catching up thus saves often, and short runs add up.
+const UNSAVED_MAX: u64 = 5 * MINUTE;
 
 /// The handles of the task.
 pub(crate) struct Timekeeper {
@@ -33,19 +34,18 @@ pub(crate) struct Timekeeper {
 pub(crate) fn load(own: Arc<dyn Clock>, data_dir: &Path, store: &Store) -> LedgerClock {
     let (clock, recorded) = (LedgerClock::new(own), recorded(store));
     clock.observe(recorded);
-    match std::fs::read_to_string(data_dir.join(FILE)) {
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => save(&clock, data_dir),
-        text => {
-            let saved = text.ok().and_then(|text| text.trim().parse::<u64>().ok());
-            clock.update(|guard| guard.confirmed = saved.unwrap_or(recorded.0));
-        }
+    if data_dir.join(FILE).exists() {
+        let saved = read(data_dir).unwrap_or(recorded.0);
+        clock.update(|guard| guard.confirmed = saved);
+    } else {
+        save(&clock, data_dir);
     }
     clock
 }
 
 /// Runs until the node stops.
 pub(crate) async fn run(task: Timekeeper) {
-    task.shutdown.cancels(futures::future::join3(observe(&task), ask_bucket(&task), keep_saved(&task))).await;
+    task.shutdown.cancels(futures::future::join(observe(&task), ask_bucket(&task))).await;
 }
 
 fn recorded(store: &Store) -> Time {
@@ -53,13 +53,19 @@ fn recorded(store: &Store) -> Time {
 }
 
 async fn observe(task: &Timekeeper) {
+    let confirmed = || task.clock.guard().map_or(0, |guard| guard.confirmed);
+    let mut saved = read(&task.config.data_dir).unwrap_or_default();
     while task.shutdown.sleep(OBSERVE_EVERY).await {
         task.clock.observe(recorded(&task.store));
+        if confirmed().abs_diff(saved) > UNSAVED_MAX {
+            saved = confirmed();
+            save(&task.clock, &task.config.data_dir);
+        }
     }
 }
 
 async fn ask_bucket(task: &Timekeeper) {
-    let is_in_doubt = |guard: Guard| guard.stepped.is_some() || guard.steady.saturating_sub(guard.confirmed) > GRACE;
+    let is_in_doubt = |guard: Guard| guard.stepped.is_some() || guard.steady.abs_diff(guard.confirmed) > GRACE;
     while task.shutdown.sleep(ASK_EVERY).await {
         if !task.clock.guard().is_some_and(is_in_doubt) {
             continue;
@@ -78,10 +84,8 @@ async fn ask_bucket(task: &Timekeeper) {
     }
 }
 
-async fn keep_saved(task: &Timekeeper) {
-    while task.shutdown.sleep(SAVE_EVERY).await {
-        save(&task.clock, &task.config.data_dir);
-    }
+fn read(data_dir: &Path) -> Option<u64> {
+    std::fs::read_to_string(data_dir.join(FILE)).ok()?.trim().parse().ok()
 }
 
 /// A crash or a failure leaves an earlier time, which only delays destruction.

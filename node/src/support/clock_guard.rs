@@ -4,8 +4,19 @@
 pub(crate) const MINUTE: u64 = 60_000_000;
 /// The largest forward step that is followed immediately.
 pub(crate) const STEP_MAX: u64 = MINUTE;
-/// A step that lasts this long is followed, because a paused virtual machine has no other evidence of its pause.
+const DAY: u64 = 24 * 60 * MINUTE;
+/// The longest step that is probably a virtual machine's pause, which uptime does not count.
+const PAUSE_MAX: u64 = 60 * DAY;
+/// The time for which such a step is ignored. It is short, because calls fail meanwhile if the step is right.
+const PAUSE_HOLD: u64 = MINUTE / 3;
+/// The time for which a longer step is ignored.
 const STEP_HOLD: u64 = 10 * MINUTE;
+/// The longest unconfirmed time that is probably ordinary downtime.
+const DOWNTIME_MAX: u64 = 10 * DAY;
+/// The speed at which such time is confirmed: a node keeps up if it runs for 15 minutes a day.
+const DOWNTIME_SPEED: u64 = 100;
+/// The speed for a longer time: a node catches up if it runs during office hours.
+const SLOW_SPEED: u64 = 6;
 /// Unobserved time that needs no confirmation, so that a restart delays nothing.
 pub(crate) const GRACE: u64 = 60 * MINUTE;
 /// Ledger time that is ahead loses one part in this many, so that the clocks catch up with it.
@@ -26,7 +37,7 @@ pub(crate) struct Guard {
     pub steady: u64,
     /// The newest entry's time plus the time since: the lower bound of ledger time.
     pub floor: u64,
-    /// The latest time that has a second source. It never decreases.
+    /// The latest time that has a second source.
     pub confirmed: u64,
     /// The uptime since which a step has lasted without contradiction.
     pub stepped: Option<u64>,
@@ -41,21 +52,28 @@ impl Guard {
     pub fn at(self, Reading { wall, uptime }: Reading) -> Self {
         let elapsed = uptime.saturating_sub(self.uptime);
         let expected = self.steady.saturating_add(elapsed);
-        let floor = self.floor.saturating_add(elapsed - elapsed / SLEW);
+        let mut floor = self.floor.saturating_add(elapsed - elapsed / SLEW);
+        if floor.saturating_sub(wall) <= STEP_MAX {
+            // Wait for a clock that is slightly behind. Otherwise an uptime that runs fast would build up a lead.
+            floor = floor.min(wall).max(self.floor);
+        }
         // A step up to the floor, such as the correction of a clock that was behind, does not move ledger time.
-        let is_step = wall.saturating_sub(expected.max(floor)) > STEP_MAX;
+        let step = wall.saturating_sub(expected.max(floor));
+        let hold = if step <= PAUSE_MAX { PAUSE_HOLD } else { STEP_HOLD };
         let since = self.stepped.unwrap_or(uptime);
-        let is_ignored = is_step && uptime.saturating_sub(since) < STEP_HOLD;
+        let is_ignored = step > STEP_MAX && uptime.saturating_sub(since) < hold;
         let steady = if is_ignored { expected } else { wall };
-        // At double speed, a gap is confirmed once the clock has kept it for as long as the gap itself.
-        let confirmed = self.confirmed.saturating_add(elapsed.saturating_mul(2)).min(steady).max(self.confirmed);
+        let speed = if steady.saturating_sub(self.confirmed) <= DOWNTIME_MAX { DOWNTIME_SPEED } else { SLOW_SPEED };
+        // A time that neither the clock nor the ledger has reached was confirmed in error.
+        let kept = self.confirmed.min(steady.max(floor));
+        let confirmed = self.confirmed.saturating_add(elapsed.saturating_mul(speed)).min(steady).max(kept);
         Guard { uptime, steady, floor, confirmed, stepped: is_ignored.then_some(since) }
     }
 
     /// Accepts a time that another source agrees with.
     pub fn confirm(&mut self, time: u64) {
         self.steady = self.steady.max(time);
-        self.confirmed = self.confirmed.max(time);
+        self.confirmed = time;
     }
 
     /// Restarts the wait for a step, because another source disagrees with it.
@@ -69,7 +87,8 @@ mod tests {
     use super::*;
 
     const NOON: u64 = 1_900_000_000_000_000;
-    const WEEK: u64 = 7 * 24 * 60 * MINUTE;
+    const WEEK: u64 = 7 * DAY;
+    const YEAR: u64 = 365 * DAY;
 
     fn after(uptime: u64, ahead: u64) -> Reading {
         Reading { wall: NOON + uptime + ahead, uptime }
@@ -88,19 +107,40 @@ mod tests {
     }
 
     #[test]
-    fn a_lasting_step_is_followed_soon_and_confirmed_slowly() {
-        let followed = started().at(after(0, WEEK)).at(after(STEP_HOLD, WEEK));
-        assert_eq!((followed.steady, followed.confirmed), (NOON + WEEK + STEP_HOLD, NOON + 2 * STEP_HOLD));
-        assert_eq!(followed.at(after(WEEK, WEEK)).confirmed, NOON + 2 * WEEK);
+    fn a_step_of_a_year_is_followed_late_and_confirmed_slowly() {
+        let stepped = started().at(after(0, YEAR));
+        assert_eq!(stepped.at(after(MINUTE, YEAR)).steady, NOON + MINUTE);
+        let followed = stepped.at(after(10 * MINUTE, YEAR));
+        assert_eq!((followed.steady, followed.confirmed), (NOON + YEAR + 10 * MINUTE, NOON + 60 * MINUTE));
+    }
+
+    #[test]
+    fn a_pause_of_a_day_is_followed_in_seconds_and_confirmed_in_minutes() {
+        let followed = started().at(after(0, DAY)).at(after(MINUTE / 3, DAY));
+        assert_eq!(followed.steady, NOON + DAY + MINUTE / 3);
+        assert!(followed.confirmed < NOON + GRACE);
+        assert_eq!(followed.at(after(15 * MINUTE, DAY)).confirmed, NOON + DAY + 15 * MINUTE);
+    }
+
+    #[test]
+    fn a_wrong_first_start_is_forgotten_after_the_correction() {
+        let wrong = Guard { floor: NOON, ..Guard::new(after(0, YEAR)) };
+        assert_eq!(wrong.at(after(MINUTE, 0)).confirmed, NOON + MINUTE);
+    }
+
+    #[test]
+    fn a_fast_uptime_builds_up_no_lead() {
+        let reading = |minute: u64| Reading { wall: NOON + minute * MINUTE, uptime: minute * MINUTE / 10 * 11 };
+        assert_eq!((1..=60).map(reading).fold(started(), Guard::at).floor, NOON + 60 * MINUTE);
     }
 
     #[test]
     fn a_second_source_decides_a_step() {
-        let mut guard = started().at(after(0, WEEK)).at(after(MINUTE, WEEK));
+        let mut guard = started().at(after(0, YEAR)).at(after(MINUTE, YEAR));
         guard.contradict();
-        assert_eq!(guard.at(after(STEP_HOLD, WEEK)).steady, NOON + STEP_HOLD);
-        guard.confirm(NOON + WEEK + MINUTE);
-        assert_eq!(guard.at(after(2 * MINUTE, WEEK)).confirmed, NOON + WEEK + 2 * MINUTE);
+        assert_eq!(guard.at(after(STEP_HOLD, YEAR)).steady, NOON + STEP_HOLD);
+        guard.confirm(NOON + YEAR + MINUTE);
+        assert_eq!(guard.at(after(2 * MINUTE, YEAR)).confirmed, NOON + YEAR + 2 * MINUTE);
     }
 
     #[test]
