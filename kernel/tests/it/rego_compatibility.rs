@@ -220,7 +220,7 @@ fn the_stricter_of_the_two_results_applies() {
             );
             let mut world = world_at(13, &source("", &rules).replace("subject: a,", "subject: agent-1,"));
             let decision = ask(&mut world, "t", r#"{"s": "x"}"#);
-            assert_eq!((decision.verdict, decision.obligations.len()), (verdict, obligations), "{rules}");
+            assert_eq!((decision.verdict, decision.effects.obligations.len()), (verdict, obligations), "{rules}");
         }
     }
 }
