@@ -175,7 +175,7 @@ fn a_difference_from_opa_never_allows_a_call() {
             "9",
         ),
         ("", format!("team := {{\"a\": 1}}\ndecision if every r in {parsed} {{ team[r] == 1 }}"), "[\"a\"]", "[\"z\"]"),
-        ("", format!("decision := r if {{ m := {parsed}.a; n := m\n(1 + 1) == 2; r := true }}"), one_key, "{}"),
+        ("", format!("decision := r if {{ m := {parsed}.a; n := abs(m)\n(1 + 1) == 2; r := true }}"), one_key, "{}"),
         (declared, format!("decision if \"a\", 1 in {parsed}"), one_key, r#"{"a": 2, "b": 1}"#),
         ("", format!("f({{}}) if true\ndecision if f({parsed})"), "{}", one_key),
         (declared, format!("decision if {{ [c] := {parsed}; not c == 1 }}"), "[2]", one_key),
