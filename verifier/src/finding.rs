@@ -171,7 +171,7 @@ kinds! {
     TenantUnknown, "tenant-unknown", Unanchored, "check the opaque tenant id with the operator";
     /// Longer than the ledger's own parameter allows between two seals. Entries are all there: a notice, not a verdict.
     SealIntervalExceeded, "seal-interval-exceeded", Valid, "ask the operator about the outage; the ledger committed to sealing more often, even when idle";
-    /// Entries were lost with the nodes that had them, and the root key signed that the ledger goes on without them.
+    /// A restore left entries out, and the root key signed that the ledger continues without them.
     EntriesLost, "entries-lost", Valid, "ask the operator for the incident report; lost entries that were anchored are in the older archive";
     /// A cosigner signed long before or after the seal. The signature counts: a notice, not a verdict.
     CosignedFarOff, "cosigned-far-off", Valid, "ask the operator whether the node's clock was wrong or the quorum was unavailable";

@@ -130,7 +130,7 @@ fn without_entries(lineage: &Lineage) -> Option<Finding> {
     let Lineage { number, size, lost, .. } = lineage;
     let lost = lost.as_ref()?.size;
     let detail = format!(
-        "lineage {number} continues from here without the entries that were anchored up to size {lost}: the nodes that had them were lost, and the \
+        "lineage {number} continues from here without the entries that were anchored up to size {lost}: a restore left them out, and the \
          root key authorized this"
     );
     Some(Finding::new(Kind::EntriesLost, size.0, detail))

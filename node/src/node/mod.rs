@@ -128,7 +128,8 @@ async fn own_folder(data_dir: &Path) -> Result<File, StartError> {
 /// Who this node is. One that finds its cluster by itself makes its identity itself, too.
 fn identity(config: &Config) -> Result<NodeIdentity, StartError> {
     if backup::is_unfinished(&config.data_dir) {
-        let text = "the ledger in data_dir was restored, but its new lineage is not signed yet: assentd restore --lineage FILE";
+        let text = "a restore into data_dir has begun, but its new lineage is not signed yet: assentd restore --lineage FILE, \
+                    or if the restore was interrupted, repeat it with --from";
         return Err(failed(text));
     }
     match NodeIdentity::load(&config.data_dir) {

@@ -42,7 +42,9 @@ pub enum ErasureError {
     #[error("INCOMPLETE: {0} of {1} planned payloads have no erasure")]
     Pending(usize, usize),
     /// No checkpoint covers the entry at this position.
-    #[error("INCOMPLETE: entry {0} is not sealed yet; wait for the next seal, or run `assent seal`")]
+    #[error(
+        "INCOMPLETE: entry {0} is not sealed yet; wait for the next seal, or run `assent seal`; after a restore, repeat the erasure"
+    )]
     NotSealed(u64),
     /// The credential may not read the entry at this position.
     #[error("this credential may not read entry {0}")]
