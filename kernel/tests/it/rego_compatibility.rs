@@ -191,12 +191,45 @@ fn a_difference_from_opa_never_allows_a_call() {
         (declared, format!("decision if {{ some {{\"a\": n}} in [{parsed}]; n == 1 }}"), one_key, two_keys),
         (declared, format!("f({{\"a\": n}}) := n\ndecision if f({parsed}) == 1"), one_key, two_keys),
     ] {
-        let mut world = world_at(12, &source(keys, &rules).replace("subject: a,", "subject: agent-1,"));
-        let [honest, evasive] = [honest, evasive].map(|text| json!({"s": text}).to_string());
-        assert_eq!(ask(&mut world, "t", &evasive).effective, Verdict::Allow, "{rules} before version 13");
-        upgrade(&mut world, 13);
-        assert_eq!(ask(&mut world, "t", &honest).effective, Verdict::Allow, "{rules}");
-        assert_eq!(ask(&mut world, "t", &evasive).effective, Verdict::Deny, "{rules}");
+        only_the_honest_call_is_allowed(keys, &rules, honest, evasive);
+    }
+}
+
+fn only_the_honest_call_is_allowed(keys: &str, rules: &str, honest: &str, evasive: &str) {
+    let mut world = world_at(12, &source(keys, rules).replace("subject: a,", "subject: agent-1,"));
+    let [honest, evasive] = [honest, evasive].map(|text| json!({"s": text}).to_string());
+    assert_eq!(ask(&mut world, "t", &evasive).effective, Verdict::Allow, "{rules} before version 13");
+    upgrade(&mut world, 13);
+    assert_eq!(ask(&mut world, "t", &honest).effective, Verdict::Allow, "{rules}");
+    assert_eq!(ask(&mut world, "t", &evasive).effective, Verdict::Deny, "{rules}");
+}
+
+#[test]
+fn differences_are_corrected_with_and_without_a_declared_result() {
+    for (rules, honest, evasive) in [
+        ("risk := 1 if { some v in x; v == 0 } else := 9\ndecision if not risk == 9", "[0]", "[5]"),
+        ("risk(l) := 1 if { l[_] == 0 } else := 9\nbad if risk(x) == 9\ndecision if not bad", "[0]", "[]"),
+        ("m[k] := x[k] if some k in [0, 1]\ndecision if count(m) == 2", "[7, 7]", "[7]"),
+        ("risk := v[0] if some v in x\ndecision if not risk == 9", "[[1]]", "[[9], []]"),
+        ("decision if { [_, _] := x }", "[1, 2]", r#"{"a": 1, "b": 2}"#),
+        ("decision if { found := x[0] in {9}; found == false }", "[1]", "[]"),
+        ("decision if _ := x[0]", "[1]", "[]"),
+        ("decision if count(x) >= 2", r#""a😀""#, r#""😀""#),
+        ("decision if substring(\"ab\", x, 1) != \"c\"", "1", "0.5"),
+        ("old if semver.compare(x, \"2.0.0\") < 0\ndecision if not old", r#""3.0.0-a-01+01""#, r#""01.0.0""#),
+        ("old if semver.compare(x, \"2.0.0\") < 0\ndecision if not old", r#""2.0.0""#, r#""1.0.0-""#),
+        ("decision if \"a\", (x + 0) in {\"a\": 1, \"b\": 2}", "1", "2"),
+        ("f(_) := 1\ndecision if f(x[0]) == 1", "[1]", "[]"),
+        ("decision if count([x[_][0] | true]) == 2", "[[1], [2]]", "[[1], []]"),
+    ] {
+        for keys in ["", "result: {allow: data.assent.decision}"] {
+            only_the_honest_call_is_allowed(
+                keys,
+                &format!("x := json.unmarshal(input.args.s)\n{rules}"),
+                honest,
+                evasive,
+            );
+        }
     }
 }
 
@@ -338,6 +371,8 @@ fn obstacles_and_dead_rules_are_named() {
         (DENY, "deny[m] if m := input.args.s", "builds an object"),
         (DENY, "deny contains sprintf(\"%s\", input.subject) if true", "needs an array"),
         (DENY, "deny contains sprintf(\"%q\", [1]) if true", "supports only"),
+        ("", "decision if not input.taint[_] == 1", "any one element"),
+        ("", &format!("decision := {}1{}", "(".repeat(20), ", 1 in input)".repeat(20)), "nested too deeply"),
         ("", "decision if every r in [1] { input.taint[r] }", "`every` can hold wrongly"),
         ("", "decision if regex.match(`\\d`, input.args.s)", "Unicode"),
         ("", "decision if regex.match(`(a{1000}){1000}`, input.args.s)", "compiles to more than"),

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use regorus::rvm::Program;
+use regorus::rvm::instructions::Instruction;
 use regorus::{LimitError, Value as Rego};
 
 use super::limits::{RANGE_MAX, TEXT_BYTES_MAX};
@@ -115,6 +116,34 @@ pub(super) fn bind(program: &mut Program, meaning: Meaning, as_opa: bool) -> BTr
         }
     }
     refused
+}
+
+/// Makes `count` count a string's characters, as in OPA. regorus counts UTF-16 units.
+pub(super) fn bind_count(program: &mut Program) {
+    let builtins = program.builtin_info_table.iter().zip(program.resolved_builtins.iter_mut());
+    for (_, slot) in builtins.filter(|(info, _)| info.name == "count") {
+        slot.0 = |_, _, args, _| {
+            Ok(match args {
+                [Rego::String(text)] => Rego::from(text.chars().count()),
+                [Rego::Array(items)] => Rego::from(items.len()),
+                [Rego::Set(items)] => Rego::from(items.len()),
+                [Rego::Object(members)] => Rego::from(members.len()),
+                _ => Rego::Undefined,
+            })
+        };
+    }
+}
+
+/// The name and the arguments of the built-in that `instruction` calls, if it calls one.
+pub(super) fn called<'a>(
+    program: &'a Program,
+    instruction: &Instruction,
+    registers: &'a [Rego],
+) -> Option<(&'a str, Vec<&'a Rego>)> {
+    let Instruction::BuiltinCall { params_index } = instruction else { return None };
+    let params = program.instruction_data.builtin_call_params.get(usize::from(*params_index))?;
+    let name = program.builtin_info_table.get(usize::from(params.builtin_index))?.name.as_str();
+    Some((name, params.arg_registers().iter().filter_map(|register| registers.get(usize::from(*register))).collect()))
 }
 
 /// Units that a call costs beyond the size of its arguments: what it makes of them may be larger, or take longer.

@@ -3,7 +3,7 @@
 //! regorus parses, compiles and drops expressions recursively, and a stack overflow aborts the process. It limits only plain parentheses.
 
 use super::RegoError;
-use super::limits::{EXPRESSION_DEPTH_MAX, INDEX_VISITS_FREE, INDEX_VISITS_PER_BYTE, NESTED_DEPTH};
+use super::limits::{EXPRESSION_DEPTH_MAX, GUARDED_WEIGHT_MAX, INDEX_VISITS_FREE, INDEX_VISITS_PER_BYTE, NESTED_DEPTH};
 
 /// The token classes that determine where an expression ends.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -135,6 +135,27 @@ pub(super) fn check_indexes(file: &str, source: &str) -> Result<(), RegoError> {
             return Err(error_at(file, source.strip_suffix(after).unwrap_or_default(), message));
         }
         (rest, last) = (after, token);
+    }
+    Ok(())
+}
+
+/// Refuses a module whose guards make it too slow to parse: regorus reads the inside of each bracket or brace twice.
+pub(super) fn check_guarded(file: &str, source: &str) -> Result<(), RegoError> {
+    let (mut rest, mut reads, mut outer_reads, mut weight) = (source, 1u64, Vec::new(), 0u64);
+    while let Some((token, after)) = next_token(rest) {
+        match token {
+            Token::Open(bracket) => {
+                outer_reads.push(reads);
+                reads = reads.saturating_mul(if bracket == '(' { 1 } else { 2 });
+            }
+            Token::Close => reads = outer_reads.pop().unwrap_or(1),
+            _ => {}
+        }
+        (rest, weight) = (after, weight.saturating_add(reads));
+        if weight > GUARDED_WEIGHT_MAX {
+            let message = "an expression is nested too deeply".to_owned();
+            return Err(error_at(file, source.strip_suffix(after).unwrap_or_default(), message));
+        }
     }
     Ok(())
 }

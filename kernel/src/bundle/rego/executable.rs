@@ -1,7 +1,6 @@
 //! Compiles a policy's modules to metered programs.
 
 use core::num::{NonZeroU32, NonZeroUsize};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use regorus::languages::rego::compiler::Compiler;
@@ -9,10 +8,11 @@ use regorus::rvm::Program;
 use regorus::rvm::instructions::Instruction;
 use regorus::{Engine, PolicyLengthConfig, Rc, Value as Rego};
 
+use super::corrections::Corrections;
 use super::guards::Guards;
 use super::shape::{self, ResultShape};
 use super::survey::Survey;
-use super::{RegoError, builtins, conflicts, depth, destructuring, error, glob, heads, matching, meter};
+use super::{RegoError, builtins, conflicts, depth, error, glob, heads, matching, meter};
 use crate::bundle::meaning::Meaning;
 use crate::bundle::pattern::Patterns;
 
@@ -34,6 +34,8 @@ pub(super) struct Programs {
     ///
     /// An error here is no compile error, because stored policies must still load.
     pub(super) cross_check: Option<Result<Executable, RegoError>>,
+    /// Otherwise the cross-check runs only after `count` has miscounted a string.
+    pub(super) is_always_checked: bool,
     pub(super) patterns: matching::Written,
 }
 
@@ -73,33 +75,39 @@ impl Sources<'_> {
         survey.reached = program.rule_infos.iter().map(|rule| rule.name.clone()).collect();
         let mut sources: Vec<String> = meter::written_patterns(&program).into_iter().collect();
         let mut producers = conflicts::producers(&program);
-        let mut can_differ = has_corrections || !destructuring::size_checks(&program).is_empty();
+        let mut can_differ = has_corrections || Corrections::of(&program).are_needed;
+        let calls = |name: &str| program.builtin_info_table.iter().any(|builtin| builtin.name == name);
+        let calls_count = calls("count");
         if is_declared {
             heads::faults(&survey, true).next().map_or(Ok(()), Err)?;
             sources.extend(matching::constant_patterns(&survey));
         } else {
-            can_differ |= !producers.is_empty()
-                || guarded.iter().ne(self.texts())
-                || program.builtin_info_table.iter().any(|builtin| builtin.name == "sprintf");
+            can_differ |= !producers.is_empty() || guarded.iter().ne(self.texts()) || calls("sprintf");
             producers.clear();
         }
-        let primary = meter::instrument(program, &producers, &BTreeMap::new()).ok_or_else(|| self.error(TOO_LONG))?;
+        let primary =
+            meter::instrument(program, &producers, &Corrections::default()).ok_or_else(|| self.error(TOO_LONG))?;
         let cross_check = || {
             let compiled = self.cross_check(cross_check_guards, &survey);
             compiled.map_err(|error| RegoError { message: format!("cross-check: {}", error.message), ..error })
         };
-        let cross_check = heads::faults(&survey, false).next().map(Err).or_else(|| can_differ.then(cross_check));
+        let unsupported_head = heads::faults(&survey, false).next();
+        let is_always_checked = can_differ || unsupported_head.is_some();
+        let cross_check = unsupported_head.map(Err).or_else(|| (can_differ || calls_count).then(cross_check));
         let patterns = matching::Written::compile(sources, patterns, is_declared);
-        Ok((Programs { primary, cross_check, patterns }, survey))
+        Ok((Programs { primary, cross_check, is_always_checked, patterns }, survey))
     }
 
     fn cross_check(&self, guards: Vec<Guards>, survey: &Survey) -> Result<Executable, RegoError> {
         // A stored policy may predate this limit.
         self.modules.iter().try_for_each(|(file, source)| depth::check_indexes(file, source))?;
-        let engine = self.parse(engine_without_length_limits(), self.guarded(guards).iter().map(String::as_str))?;
-        let program = self.program(engine, survey, true)?;
-        let (producers, checks) = (conflicts::producers(&program), destructuring::size_checks(&program));
-        meter::instrument(program, &producers, &checks).ok_or_else(|| self.error(TOO_LONG))
+        let guarded = self.guarded(guards);
+        self.modules.iter().zip(&guarded).try_for_each(|((file, _), source)| depth::check_guarded(file, source))?;
+        let engine = self.parse(engine_without_length_limits(), guarded.iter().map(String::as_str))?;
+        let mut program = self.program(engine, survey, true)?;
+        builtins::bind_count(&mut program);
+        let (producers, corrections) = (conflicts::producers(&program), Corrections::of(&program));
+        meter::instrument(program, &producers, &corrections).ok_or_else(|| self.error(TOO_LONG))
     }
 
     fn texts(&self) -> impl Iterator<Item = &str> {

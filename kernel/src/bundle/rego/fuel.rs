@@ -32,12 +32,14 @@ pub(super) struct Fuel {
     spent: u64,
     /// Units of looking for patterns that do not make up a unit yet.
     pattern_units: u64,
+    /// Whether `count` got a string with a character that regorus counts twice.
+    pub(super) has_miscounted: bool,
 }
 
 impl Fuel {
     /// A meter for `budget` units, over an input and data of `held` nodes.
     pub(super) const fn new(budget: u64, held: u64) -> Fuel {
-        Fuel { left: budget, held, yields: 0, spent: 0, pattern_units: 0 }
+        Fuel { left: budget, held, yields: 0, spent: 0, pattern_units: 0, has_miscounted: false }
     }
 
     /// How many instructions the machine may run in all, if nothing more is charged.

@@ -23,6 +23,8 @@ pub(super) struct Guards {
     pub(super) has_corrections: bool,
     /// The variables of `every` that are used as an index.
     pub(super) indexing_loops: Vec<Span>,
+    /// The `not` statements that iterate with `_`.
+    pub(super) negated_loops: Vec<Span>,
 }
 
 impl Guards {
@@ -36,7 +38,10 @@ impl Guards {
         for statement in &query.stmts {
             let mut before = Vec::new();
             match &statement.literal {
-                Literal::NotExpr { expr, .. } => before = operands(expr, true),
+                Literal::NotExpr { expr, span } => {
+                    before = operands(expr, true);
+                    self.negated_loops.extend(iterates(expr).then(|| span.clone()));
+                }
                 Literal::Every { key, value, query, .. } => {
                     let body = query.stmts.first().map_or(0, |first| start(first.span.start));
                     for variable in key.iter().chain([value]).filter(|variable| variable.text() != "_") {
@@ -50,6 +55,11 @@ impl Guards {
                     self.add(query, &[], false);
                 }
                 Literal::Expr { expr, .. } => match &**expr {
+                    Expr::AssignExpr { op: AssignOp::ColEq, lhs, .. } if self.is_cross_check && is_wildcard(lhs) => {
+                        let name = format!("__ignored{}", lhs.span().start);
+                        self.wrap(lhs.span(), &name, "");
+                        edits.push((end(statement.span.end), format!("; _ = {name}_{test}")));
+                    }
                     Expr::AssignExpr { op: AssignOp::ColEq, lhs, .. } => {
                         for variable in self.pattern(lhs) {
                             edits.push((end(statement.span.end), format!("; _ = {variable}{test}")));
@@ -69,6 +79,14 @@ impl Guards {
             }
             edits.extend(before.into_iter().map(|text| (start(statement.span.start), format!("_ = {text}{test}; "))));
         }
+        // Some terms get no guard here. A bare name is defined if the query binds it.
+        self.has_corrections |= results.iter().any(|term| match term {
+            Expr::Var { span, .. } => !query.stmts.iter().any(|statement| binds(&statement.literal, span.text())),
+            Expr::RefDot { span, .. } | Expr::RefBrack { span, .. } | Expr::Call { span, .. } => {
+                span.text().contains("[_]")
+            }
+            _ => true,
+        });
         let yielded = references(results.to_vec(), false);
         edits.extend(yielded.into_iter().map(|text| (end(last.span.end), format!("; _ = {text}{test}"))));
         if is_body && !edits.is_empty() && query.span.start == first.span.start {
@@ -86,13 +104,12 @@ impl Guards {
                 Expr::Var { span, .. } if span.text() != "_" => variables.push(span.text()),
                 _ if !self.is_cross_check => {}
                 Expr::Object { span, fields, .. } if fields.is_empty() => {
-                    self.wrap((span, span), "object.union({}, ".to_owned(), ")");
+                    self.wrap(span, "object.union({}, ", ")");
                 }
                 Expr::Object { fields, .. } => open.extend(fields.iter().map(|(_, _, value)| &**value)),
-                Expr::Array { items, .. } => {
-                    self.has_corrections = true;
-                    open.extend(items.iter().map(|item| &**item));
-                }
+                Expr::Array { items, .. } => open.extend(items.iter().map(|item| &**item)),
+                // As a parameter, `_` accepts an undefined argument.
+                Expr::Var { .. } => self.has_corrections = true,
                 _ => {}
             }
         }
@@ -100,17 +117,19 @@ impl Guards {
     }
 
     /// Rewrites `key, value in collection` as a search for the pair, because regorus ignores the key.
-    pub(super) fn keyed_membership(&mut self, key: &Expr, value: &Expr, collection: &Expr) {
-        if self.is_cross_check {
-            let pair = format!("__key{0}, __value{0}", key.span().start);
-            self.wrap((key.span(), value.span()), "[".to_owned(), "]");
-            self.wrap((collection.span(), collection.span()), format!("[[{pair}] | some {pair} in "), "]");
-        }
+    pub(super) fn keyed_membership(&mut self, whole: &Span, value: &Expr) {
+        // The operands' spans exclude their parentheses.
+        let after = end(whole, value.span().end);
+        let keyword = whole.source.contents().get(after..).and_then(|rest| rest.find("in"));
+        let Some(keyword) = keyword.filter(|_| self.is_cross_check).map(|at| after.saturating_add(at)) else { return };
+        self.wrap(whole, "[", "]");
+        let pair = format!("__key{keyword}, __value{keyword}");
+        self.edits.push((keyword, format!("] in [[{pair}] | some {pair} ")));
     }
 
-    fn wrap(&mut self, (first, last): (&Span, &Span), prefix: String, suffix: &str) {
-        self.prefixes.push((start(first, first.start), prefix));
-        self.suffixes.push((end(last, last.end), suffix.to_owned()));
+    fn wrap(&mut self, span: &Span, prefix: &str, suffix: &str) {
+        self.prefixes.push((start(span, span.start), prefix.to_owned()));
+        self.suffixes.push((end(span, span.end), suffix.to_owned()));
         self.has_corrections = true;
     }
 
@@ -125,6 +144,33 @@ impl Guards {
         }
         out.push_str(source.get(copied..).unwrap_or_default());
         out
+    }
+}
+
+fn is_wildcard(expr: &Expr) -> bool {
+    matches!(expr, Expr::Var { span, .. } if span.text() == "_")
+}
+
+/// Whether an expression, or one of its direct operands, is a reference with the index `_`.
+fn iterates(expr: &Expr) -> bool {
+    let operands: Vec<&Expr> = match expr {
+        Expr::BoolExpr { lhs, rhs, .. } | Expr::AssignExpr { lhs, rhs, .. } => vec![&**lhs, &**rhs],
+        Expr::Membership { value, .. } => vec![&**value],
+        Expr::Call { params, .. } => params.iter().map(|param| &**param).collect(),
+        other => vec![other],
+    };
+    let mut indexes = Vec::new();
+    for operand in operands {
+        descend(operand, &mut indexes);
+    }
+    indexes.into_iter().any(is_wildcard)
+}
+
+fn binds(literal: &Literal, name: &str) -> bool {
+    match literal {
+        Literal::SomeIn { key, value, .. } => key.iter().chain([value]).any(|bound| bound.span().text() == name),
+        Literal::Expr { expr, .. } => matches!(&**expr, Expr::AssignExpr { lhs, .. } if lhs.span().text() == name),
+        _ => false,
     }
 }
 

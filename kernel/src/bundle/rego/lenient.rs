@@ -6,8 +6,6 @@ use base64::Engine as _;
 use base64::alphabet;
 use base64::engine::general_purpose::{GeneralPurpose, PAD, STANDARD};
 use regorus::Value as Rego;
-use regorus::rvm::Program;
-use regorus::rvm::instructions::Instruction;
 use serde::de::IgnoredAny;
 
 use super::{RegoPolicy, builtins, convert};
@@ -27,28 +25,21 @@ pub(super) fn number(text: &str) -> Option<Rego> {
     convert::number_text(&format!("{sign}{whole}.{fraction}0e{exponent}"))
 }
 
-/// Why the evaluation must fail, if `instruction` calls a built-in with such an argument. Unless `is_strict`, only policies with a
+/// Why the evaluation must fail, if the built-in `name` gets such an argument. Unless `is_strict`, only policies with a
 /// declared result fail.
-pub(super) fn fault(
-    policy: &RegoPolicy,
-    program: &Program,
-    is_strict: bool,
-    instruction: &Instruction,
-    registers: &[Rego],
-) -> Option<String> {
-    let Instruction::BuiltinCall { params_index } = instruction else { return None };
+pub(super) fn fault(policy: &RegoPolicy, is_strict: bool, name: &str, arguments: &[&Rego]) -> Option<String> {
     let to_number = match policy.shape {
         Some(_) => number,
         None if is_strict => convert::number_text,
         None => return None,
     };
-    let params = program.instruction_data.builtin_call_params.get(usize::from(*params_index))?;
-    let name = program.builtin_info_table.get(usize::from(params.builtin_index))?.name.as_str();
-    let arguments = params.args.iter().take(usize::from(params.num_args));
-    let mut texts = arguments.filter_map(|register| registers.get(usize::from(*register))?.as_string().ok());
-    let second = params.args.get(1).and_then(|register| registers.get(usize::from(*register)));
+    let is_fraction = |value: &&Rego| matches!(value, Rego::Number(number) if !number.is_integer());
+    if is_strict && name == "substring" && arguments.iter().any(is_fraction) {
+        return Some("substring was given an offset or length that is not an integer".to_owned());
+    }
+    let mut texts = arguments.iter().filter_map(|value| value.as_string().ok());
     let cause = texts.find_map(|text| match name {
-        "sprintf" if is_strict && builtins::has_unformattable_value(text, second?) => {
+        "sprintf" if is_strict && builtins::has_unformattable_value(text, arguments.get(1)?) => {
             Some("a value that does not fit `%d` or `%x` (use `%v`)")
         }
         "json.unmarshal" if is_strict && is_followed_by_null(text) => Some("JSON that is followed by `null`"),
@@ -62,6 +53,9 @@ pub(super) fn fault(
             Some("trailing bits that are not zero")
         }
         "semver.compare" | "semver.is_valid" if is_prefixed_version(text) => Some("a version that starts with `v`"),
+        "semver.compare" | "semver.is_valid" if is_strict && is_irregular_version(text) => {
+            Some("a version with a leading zero or an empty part")
+        }
         "json.unmarshal" => match value::parse(text.as_bytes()) {
             Err(ValueError::Syntax { .. }) => None,
             Ok(value) if convert::to_rego(&value).is_some() => None,
@@ -102,6 +96,16 @@ fn is_rejected_by_opa(name: &str, text: &str) -> bool {
 fn is_followed_by_null(text: &str) -> bool {
     let mut values = serde_json::Deserializer::from_str(text).into_iter::<Option<IgnoredAny>>();
     matches!((values.next(), values.next()), (Some(Ok(_)), Some(Ok(None))))
+}
+
+/// Whether a version has three numbers, but also a leading zero or an empty identifier.
+fn is_irregular_version(text: &str) -> bool {
+    let (rest, build) = text.split_once('+').unwrap_or((text, "0"));
+    let (core, prerelease) = rest.split_once('-').unwrap_or((rest, "0"));
+    let is_number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
+    let is_irregular = |part: &str| part.is_empty() || (is_number(part) && part.len() > 1 && part.starts_with('0'));
+    core.split('.').map(is_number).eq([true; 3])
+        && (core.split('.').chain(prerelease.split('.')).any(is_irregular) || build.split('.').any(str::is_empty))
 }
 
 fn is_prefixed_version(text: &str) -> bool {

@@ -20,6 +20,8 @@ pub(super) const INDEX_VISITS_PER_BYTE: usize = 8;
 pub(super) const INDEX_VISITS_FREE: usize = 1 << 14;
 /// Most tokens of a module, each counted twice for every bracket or brace around it.
 pub const WEIGHT_MAX: u64 = 2_000_000;
+/// The same for a module with the guards of the cross-check.
+pub(super) const GUARDED_WEIGHT_MAX: u64 = 2 * WEIGHT_MAX;
 /// Most columns of a source line.
 pub const COLUMNS_MAX: usize = 1_024;
 /// Most errors reported for one policy.

@@ -10,10 +10,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use regorus::rvm::Program;
-use regorus::rvm::instructions::Instruction;
+use regorus::rvm::instructions::{GuardMode, Instruction};
 use regorus::{Rc, Value as Rego};
 
-use super::destructuring::SizeCheck;
+use super::corrections::{Corrections, Pattern};
 use super::executable::Executable;
 
 /// What the stops of a program stand for.
@@ -29,8 +29,8 @@ pub(super) struct Stops {
     globs: BTreeSet<usize>,
     /// By address of a stop: the rule whose value the next instruction produces, if it is checked for conflicts.
     producers: BTreeMap<usize, u16>,
-    /// By address of a stop that checks an object pattern: the number of its keys.
-    pattern_keys: BTreeMap<usize, usize>,
+    /// By address of a stop that checks a value against a pattern: the pattern.
+    patterns: BTreeMap<usize, Pattern>,
     /// By address of a stop before a comprehension's yield: the register of its result.
     results: BTreeMap<usize, u8>,
 }
@@ -51,9 +51,9 @@ impl Stops {
         self.producers.get(&pc).copied()
     }
 
-    /// The number of keys of the object pattern that this stop checks, if it checks one.
-    pub(super) fn pattern_keys(&self, pc: usize) -> Option<usize> {
-        self.pattern_keys.get(&pc).copied()
+    /// The pattern that this stop checks, if it checks one.
+    pub(super) fn pattern(&self, pc: usize) -> Option<Pattern> {
+        self.patterns.get(&pc).copied()
     }
 
     /// The register with the result of the comprehension that yields after this stop, if one does.
@@ -180,9 +180,10 @@ pub(super) fn written_patterns(program: &Program) -> BTreeSet<String> {
 pub(super) fn instrument(
     mut program: Program,
     producers: &BTreeMap<usize, u16>,
-    checks: &BTreeMap<usize, SizeCheck>,
+    corrections: &Corrections,
 ) -> Option<Executable> {
-    let (mut matches, mut globs, mut pattern_keys) = (BTreeSet::new(), BTreeSet::new(), BTreeMap::new());
+    let (mut matches, mut globs, mut patterns) = (BTreeSet::new(), BTreeSet::new(), BTreeMap::new());
+    let mut producer_stops = BTreeMap::new();
     let mut moved = Vec::with_capacity(program.instructions.len().saturating_add(1));
     let mut instructions = Vec::new();
     let mut spans = Vec::new();
@@ -198,12 +199,17 @@ pub(super) fn instrument(
         if is_glob_call(&program, pc) {
             globs.insert(instructions.len());
         }
-        if let Some((stop, keys)) = checks.get(&pc) {
-            pattern_keys.insert(instructions.len(), *keys);
+        for &register in corrections.defined.get(&pc).into_iter().flatten() {
+            instructions.push(Instruction::Guard { register, mode: GuardMode::NotUndefined });
+            spans.push(span.clone());
+        }
+        if let Some((stop, pattern)) = corrections.patterns.get(&pc) {
+            patterns.insert(instructions.len(), *pattern);
             instructions.push(*stop);
             spans.push(span.clone());
         }
         if is_metered(instruction) || producers.contains_key(&pc) {
+            producer_stops.extend(producers.get(&pc).map(|rule| (instructions.len(), *rule)));
             instructions.push(STOP);
             spans.push(span.clone());
         }
@@ -211,9 +217,19 @@ pub(super) fn instrument(
         spans.push(span);
     }
     moved.push(u16::try_from(instructions.len()).ok()?);
+    program.instructions = instructions;
+    relocate(&mut program, &moved)?;
+    program.instruction_spans = spans;
+    program.has_host_await = true;
+    let stops = Stops { globs, patterns, producers: producer_stops, ..Stops::of(&program, matches) };
+    Some(Executable { program: program.into(), stops })
+}
+
+/// Replaces each address in the program with its entry in `moved`.
+fn relocate(program: &mut Program, moved: &[u16]) -> Option<()> {
     let short = |pc: u16| moved.get(usize::from(pc)).copied();
     let long = |pc: u32| Some(u32::from(moved.get(usize::try_from(pc).ok()?).copied()?));
-    for instruction in &mut instructions {
+    for instruction in &mut program.instructions {
         match instruction {
             Instruction::LoopNext { body_start, loop_end } => {
                 *body_start = short(*body_start)?;
@@ -244,13 +260,7 @@ pub(super) fn instrument(
         *pc = usize::from(*moved.get(*pc)?);
     }
     program.main_entry_point = long(program.main_entry_point)?;
-    program.instructions = instructions;
-    program.instruction_spans = spans;
-    program.has_host_await = true;
-    let producers = producers.iter().map(|(pc, rule)| Some((usize::from(*moved.get(*pc)?), *rule)));
-    let stops =
-        Stops { globs, pattern_keys, producers: producers.collect::<Option<_>>()?, ..Stops::of(&program, matches) };
-    Some(Executable { program: program.into(), stops })
+    Some(())
 }
 
 const REGEX_MATCH: &str = "regex.match";

@@ -7,8 +7,8 @@ mod builtins;
 mod casing;
 mod conflicts;
 mod convert;
+mod corrections;
 mod depth;
-mod destructuring;
 mod error;
 mod executable;
 mod fuel;
@@ -138,7 +138,7 @@ impl RegoPolicy {
 
     /// Why the policy denies every call from kernel version 13 on, if it does.
     fn unsupported(&self) -> Option<&RegoError> {
-        self.programs.cross_check.as_ref()?.as_ref().err()
+        self.programs.cross_check.as_ref()?.as_ref().err().filter(|_| self.programs.is_always_checked)
     }
 
     /// Whether the policy uses a declared result, an input mapping or `glob.match`.
@@ -165,9 +165,9 @@ impl RegoPolicy {
 
     /// [`RegoPolicy::eval_counted`] with `input.identity` and `input.end_user`. Also returns the units of the cross-check.
     fn eval_as(&self, input: &RegoInput<'_>, facts: &impl Facts, budget: u64) -> (RegoVote, u64, u64) {
-        let (end, spent) = self.evaluate(&self.programs.primary, input, facts, budget);
-        let vote = self.vote(&end);
-        match self.cross_check(&vote, input, facts, budget) {
+        let (end, fuel) = self.evaluate(&self.programs.primary, input, facts, budget);
+        let (vote, spent) = (self.vote(&end), fuel.spent());
+        match self.cross_check((&vote, &fuel), input, facts, budget) {
             Some((end, checked)) => (vote::stricter(vote, self.vote(&end)), spent, checked),
             None => (vote, spent, 0),
         }
@@ -176,14 +176,18 @@ impl RegoPolicy {
     /// Evaluates the policy with OPA's semantics, unless that cannot change `vote`.
     fn cross_check(
         &self,
-        vote: &RegoVote,
+        (vote, fuel): (&RegoVote, &fuel::Fuel),
         input: &RegoInput<'_>,
         facts: &impl Facts,
         budget: u64,
     ) -> Option<(run::End, u64)> {
-        let compiled = self.programs.cross_check.as_ref().filter(|_| vote::permits(vote) && facts.has_strict_rego())?;
+        let can_differ = vote::permits(vote) && (self.programs.is_always_checked || fuel.has_miscounted);
+        let compiled = self.programs.cross_check.as_ref().filter(|_| can_differ && facts.has_strict_rego())?;
         Some(match compiled {
-            Ok(executable) => self.evaluate(executable, input, facts, budget.saturating_mul(CROSS_CHECK_BUDGETS)),
+            Ok(executable) => {
+                let (end, fuel) = self.evaluate(executable, input, facts, budget.saturating_mul(CROSS_CHECK_BUDGETS));
+                (end, fuel.spent())
+            }
             Err(error) => (run::End::Failed(error.to_string()), 0),
         })
     }
@@ -199,9 +203,10 @@ impl RegoPolicy {
 
     /// What the policy returns for a call and, if that is not a decision, why not.
     fn explain(&self, input: &RegoInput<'_>, facts: &impl Facts, budget: u64) -> Vec<String> {
-        let end = self.evaluate(&self.programs.primary, input, facts, budget).0;
+        let (end, fuel) = self.evaluate(&self.programs.primary, input, facts, budget);
         let (vote, mut lines) = (self.vote(&end), self.describe(&end, budget));
-        if let Some((end, _)) = self.cross_check(&vote, input, facts, budget).filter(|(end, _)| self.vote(end) != vote)
+        if let Some((end, _)) =
+            self.cross_check((&vote, &fuel), input, facts, budget).filter(|(end, _)| self.vote(end) != vote)
         {
             lines.push(
                 "rego: the cross-check with OPA's semantics differs, and the stricter result applies:".to_owned(),
@@ -234,24 +239,24 @@ impl RegoPolicy {
         input: &RegoInput<'_>,
         facts: &impl Facts,
         budget: u64,
-    ) -> (run::End, u64) {
+    ) -> (run::End, fuel::Fuel) {
         let situation = &facts.situation();
         let told = input::nodes(input, situation);
         let mut fuel = fuel::Fuel::new(budget.min(BUDGET_MAX), told.saturating_add(self.data_nodes));
         if fuel.told(told).is_err() {
-            return (run::End::Exhausted, 0);
+            return (run::End::Exhausted, fuel::Fuel::new(0, 0));
         }
         let Some(mut document) = input::document(input, situation) else {
             let cause = "a number in the arguments cannot be represented exactly".to_owned();
-            return (run::End::Failed(cause), fuel.spent());
+            return (run::End::Failed(cause), fuel);
         };
         if let Some(mapping) = &self.mapping {
             document = mapping.apply(&document);
             if fuel.build(&document).is_err() {
-                return (run::End::Exhausted, fuel.spent());
+                return (run::End::Exhausted, fuel);
             }
         }
-        (run::run(self, executable, document, facts.has_strict_rego(), &mut fuel), fuel.spent())
+        (run::run(self, executable, document, facts.has_strict_rego(), &mut fuel), fuel)
     }
 }
 

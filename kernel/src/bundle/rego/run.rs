@@ -52,8 +52,8 @@ pub(super) fn run(policy: &RegoPolicy, executable: &Executable, input: Rego, is_
                     policy.programs.patterns.matches(identifier, argument, fuel)
                 } else if executable.stops.is_glob(*pc) {
                     super::glob::matches(argument, fuel)
-                } else if let Some(keys) = executable.stops.pattern_keys(*pc) {
-                    Ok(Ok(super::destructuring::member(argument, identifier, keys)))
+                } else if let Some(pattern) = executable.stops.pattern(*pc) {
+                    Ok(Ok(if pattern.fits(identifier) { argument.clone() } else { Rego::Undefined }))
                 } else {
                     match prepare(&vm, (policy, executable, is_strict), *pc, fuel, &mut produced) {
                         Ok(()) => Ok(Ok(argument.clone())),
@@ -101,6 +101,10 @@ fn prepare(
     if repeats_key((next, result), vm.get_registers(), fuel).map_err(|Exhausted| End::Exhausted)? {
         return Err(End::Failed("an object comprehension has two values for one key".to_owned()));
     }
-    let fault = super::lenient::fault(policy, program, is_strict, next, vm.get_registers());
+    let Some((name, arguments)) = super::builtins::called(program, next, vm.get_registers()) else { return Ok(()) };
+    if let ("count", [Rego::String(text)]) = (name, arguments.as_slice()) {
+        fuel.has_miscounted |= text.chars().any(|c| c.len_utf16() > 1);
+    }
+    let fault = super::lenient::fault(policy, is_strict, name, &arguments);
     fault.map_or(Ok(()), |cause| Err(End::Failed(cause)))
 }

@@ -34,6 +34,8 @@ pub(super) struct Survey {
     pub(super) heads: Vec<Head>,
     /// The `every` statements whose body indexes by the loop variable.
     pub(super) indexing_loops: Vec<String>,
+    /// The `not` statements that iterate with `_`.
+    pub(super) negated_loops: Vec<String>,
     /// The static prefix of each reference to `input` or `data`, with its first location.
     pub(super) references: BTreeMap<Vec<String>, String>,
     pub(super) calls: Vec<BuiltinUse>,
@@ -108,6 +110,7 @@ impl Survey {
             self.visit(expr, &names, &mut code);
         }
         self.indexing_loops.extend(self.guards.indexing_loops.iter().map(place));
+        self.negated_loops.extend(self.guards.negated_loops.iter().map(place));
         core::mem::take(&mut self.guards)
     }
 
@@ -151,9 +154,9 @@ impl Survey {
             | Expr::BoolExpr { lhs, rhs, .. }
             | Expr::ArithExpr { lhs, rhs, .. }
             | Expr::AssignExpr { lhs, rhs, .. } => open.extend([&**lhs, &**rhs]),
-            Expr::Membership { key, value, collection, .. } => {
-                if let Some(key) = key {
-                    self.guards.keyed_membership(key, value, collection);
+            Expr::Membership { span, key, value, collection, .. } => {
+                if key.is_some() {
+                    self.guards.keyed_membership(span, value);
                 }
                 open.extend(key.as_deref().into_iter().chain([&**value, &**collection]));
             }
