@@ -219,6 +219,13 @@ fn differences_are_corrected_with_and_without_a_declared_result() {
         ("old if semver.compare(x, \"2.0.0\") < 0\ndecision if not old", r#""3.0.0-a-01+01""#, r#""01.0.0""#),
         ("old if semver.compare(x, \"2.0.0\") < 0\ndecision if not old", r#""2.0.0""#, r#""1.0.0-""#),
         ("decision if \"a\", (x + 0) in {\"a\": 1, \"b\": 2}", "1", "2"),
+        ("decision if { \"a\", 1 # admin\n in x }", r#"{"a": 1}"#, r#"{"b": 1}"#),
+        ("decision if not startswith(hex.encode(base64.decode(x)), \"1f8b\")", r#""YQ==""#, r#""H4sIAA==""#),
+        ("decision if hex.encode(hex.decode(x)) != \"ff\"", r#""61""#, r#""ff""#),
+        ("decision if base64.is_valid(x)", r#""YQ==""#, r#""YQ==YQ==""#),
+        ("bad if base64.is_valid(x) == false\ndecision if not bad", r#""YQ==""#, "1"),
+        ("decision if substring(\"ab\", 0, x) != \"ab\"", "1.0", "1e19"),
+        ("bad if (x * 1.5) % 7 != 0\ndecision if not bad", "14", "10000000000000000"),
         ("f(_) := 1\ndecision if f(x[0]) == 1", "[1]", "[]"),
         ("decision if count([x[_][0] | true]) == 2", "[[1], [2]]", "[[1], []]"),
     ] {

@@ -160,6 +160,13 @@ pub(super) fn check_guarded(file: &str, source: &str) -> Result<(), RegoError> {
     Ok(())
 }
 
+/// The offset of the first keyword `in`, outside comments and strings.
+pub(super) fn membership_offset(text: &str) -> Option<usize> {
+    let mut tokens = core::iter::successors(next_token(text), |(_, rest)| next_token(rest));
+    let (_, rest) = tokens.find(|(token, _)| *token == Token::Membership)?;
+    Some(text.strip_suffix(rest)?.strip_suffix("in")?.len())
+}
+
 /// The first token, and the text after it.
 fn next_token(mut text: &str) -> Option<(Token, &str)> {
     text = text.trim_start();

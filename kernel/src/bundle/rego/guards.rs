@@ -120,7 +120,7 @@ impl Guards {
     pub(super) fn keyed_membership(&mut self, whole: &Span, value: &Expr) {
         // The operands' spans exclude their parentheses.
         let after = end(whole, value.span().end);
-        let keyword = whole.source.contents().get(after..).and_then(|rest| rest.find("in"));
+        let keyword = whole.source.contents().get(after..).and_then(super::depth::membership_offset);
         let Some(keyword) = keyword.filter(|_| self.is_cross_check).map(|at| after.saturating_add(at)) else { return };
         self.wrap(whole, "[", "]");
         let pair = format!("__key{keyword}, __value{keyword}");

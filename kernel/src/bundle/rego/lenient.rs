@@ -1,4 +1,4 @@
-//! Arguments that OPA's built-ins accept and the ones here do not.
+//! Arguments that the built-ins here do not handle as OPA's do.
 //!
 //! A built-in that rejects its argument is undefined, so a deny rule that fires in OPA would not fire.
 
@@ -6,6 +6,7 @@ use base64::Engine as _;
 use base64::alphabet;
 use base64::engine::general_purpose::{GeneralPurpose, PAD, STANDARD};
 use regorus::Value as Rego;
+use regorus::rvm::instructions::Instruction;
 use serde::de::IgnoredAny;
 
 use super::{RegoPolicy, builtins, convert};
@@ -33,9 +34,8 @@ pub(super) fn fault(policy: &RegoPolicy, is_strict: bool, name: &str, arguments:
         None if is_strict => convert::number_text,
         None => return None,
     };
-    let is_fraction = |value: &&Rego| matches!(value, Rego::Number(number) if !number.is_integer());
-    if is_strict && name == "substring" && arguments.iter().any(is_fraction) {
-        return Some("substring was given an offset or length that is not an integer".to_owned());
+    if is_strict && let Some(cause) = mishandled(name, arguments) {
+        return Some(format!("{name} was given {cause}"));
     }
     let mut texts = arguments.iter().filter_map(|value| value.as_string().ok());
     let cause = texts.find_map(|text| match name {
@@ -54,7 +54,7 @@ pub(super) fn fault(policy: &RegoPolicy, is_strict: bool, name: &str, arguments:
         }
         "semver.compare" | "semver.is_valid" if is_prefixed_version(text) => Some("a version that starts with `v`"),
         "semver.compare" | "semver.is_valid" if is_strict && is_irregular_version(text) => {
-            Some("a version with a leading zero or an empty part")
+            Some("a version with a leading zero, or an empty or oversized part")
         }
         "json.unmarshal" => match value::parse(text.as_bytes()) {
             Err(ValueError::Syntax { .. }) => None,
@@ -64,6 +64,37 @@ pub(super) fn fault(policy: &RegoPolicy, is_strict: bool, name: &str, arguments:
         _ => None,
     })?;
     Some(format!("{name} was given {cause}, which only OPA accepts"))
+}
+
+/// Describes an argument for which the built-in would return a wrong value.
+fn mishandled(name: &str, arguments: &[&Rego]) -> Option<&'static str> {
+    const BINARY: &str = "bytes that are not UTF-8";
+    let is_not_i64 = |value: &&Rego| matches!(value, Rego::Number(number) if number.as_i64().is_none());
+    match (name, arguments) {
+        ("substring" | "numbers.range", _) => {
+            arguments.iter().any(is_not_i64).then_some("a number that is not a 64-bit integer")
+        }
+        ("base64.decode" | "base64.is_valid", [Rego::String(text)]) if text.trim_end_matches('=').contains('=') => {
+            text.as_bytes().chunks(4).all(|group| STANDARD.decode(group).is_ok()).then_some("padding before the end")
+        }
+        ("base64.decode", [Rego::String(text)]) => {
+            String::from_utf8(STANDARD.decode(text.as_bytes()).ok()?).is_err().then_some(BINARY)
+        }
+        ("hex.decode", [Rego::String(text)]) => {
+            let byte = |at: usize| u8::from_str_radix(text.get(at..at.saturating_add(2))?, 16).ok();
+            String::from_utf8((0..text.len()).step_by(2).map(byte).collect::<Option<_>>()?).is_err().then_some(BINARY)
+        }
+        ("base64.is_valid", [Rego::String(_) | Rego::Undefined]) => None,
+        ("base64.is_valid", _) => Some("a value that is not a string"),
+        _ => None,
+    }
+}
+
+/// Whether `instruction` takes the remainder of a whole number that regorus regards as a decimal, which would silently fail its rule.
+pub(super) fn is_inexact_remainder(instruction: &Instruction, registers: &[Rego]) -> bool {
+    let Instruction::Mod { left, right, .. } = *instruction else { return false };
+    let mut numbers = [left, right].into_iter().filter_map(|index| registers.get(usize::from(index))?.as_number().ok());
+    numbers.any(|number| number.is_integer() && number.clone().modulo(&1u64.into()).is_err())
 }
 
 /// Whether Go reads the text as a finite number, in decimal or hexadecimal notation.
@@ -98,14 +129,16 @@ fn is_followed_by_null(text: &str) -> bool {
     matches!((values.next(), values.next()), (Some(Ok(_)), Some(Ok(None))))
 }
 
-/// Whether a version has three numbers, but also a leading zero or an empty identifier.
+/// Whether a version has three numbers, but also a leading zero, an empty identifier or a number beyond 64 bits.
 fn is_irregular_version(text: &str) -> bool {
     let (rest, build) = text.split_once('+').unwrap_or((text, "0"));
     let (core, prerelease) = rest.split_once('-').unwrap_or((rest, "0"));
     let is_number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
     let is_irregular = |part: &str| part.is_empty() || (is_number(part) && part.len() > 1 && part.starts_with('0'));
     core.split('.').map(is_number).eq([true; 3])
-        && (core.split('.').chain(prerelease.split('.')).any(is_irregular) || build.split('.').any(str::is_empty))
+        && (core.split('.').chain(prerelease.split('.')).any(is_irregular)
+            || core.split('.').any(|part| part.parse::<i64>().is_err())
+            || build.split('.').any(str::is_empty))
 }
 
 fn is_prefixed_version(text: &str) -> bool {

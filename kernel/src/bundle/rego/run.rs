@@ -101,6 +101,9 @@ fn prepare(
     if repeats_key((next, result), vm.get_registers(), fuel).map_err(|Exhausted| End::Exhausted)? {
         return Err(End::Failed("an object comprehension has two values for one key".to_owned()));
     }
+    if is_strict && super::lenient::is_inexact_remainder(next, vm.get_registers()) {
+        return Err(End::Failed("`%` was given a decimal that is too large to be exact".to_owned()));
+    }
     let Some((name, arguments)) = super::builtins::called(program, next, vm.get_registers()) else { return Ok(()) };
     if let ("count", [Rego::String(text)]) = (name, arguments.as_slice()) {
         fuel.has_miscounted |= text.chars().any(|c| c.len_utf16() > 1);
