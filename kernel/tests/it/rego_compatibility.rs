@@ -226,6 +226,7 @@ fn differences_are_corrected_with_and_without_a_declared_result() {
         ("bad if base64.is_valid(x) == false\ndecision if not bad", r#""YQ==""#, "1"),
         ("decision if substring(\"ab\", 0, x) != \"ab\"", "1.0", "1e19"),
         ("bad if (x * 1.5) % 7 != 0\ndecision if not bad", "14", "10000000000000000"),
+        ("bad if bits.and(x * 1.5, 1) == 0\ndecision if not bad", "2", "10000000000000000"),
         ("f(_) := 1\ndecision if f(x[0]) == 1", "[1]", "[]"),
         ("decision if count([x[_][0] | true]) == 2", "[[1], [2]]", "[[1], []]"),
     ] {

@@ -74,13 +74,16 @@ fn mishandled(name: &str, arguments: &[&Rego]) -> Option<&'static str> {
         ("substring" | "numbers.range", _) => {
             arguments.iter().any(is_not_i64).then_some("a number that is not a 64-bit integer")
         }
+        ("bits.and" | "bits.or" | "bits.xor" | "bits.negate", _) => {
+            arguments.iter().copied().any(is_inexact_integer).then_some("a decimal that is too large to be exact")
+        }
         ("base64.decode" | "base64.is_valid", [Rego::String(text)]) if text.trim_end_matches('=').contains('=') => {
             text.as_bytes().chunks(4).all(|group| STANDARD.decode(group).is_ok()).then_some("padding before the end")
         }
         ("base64.decode", [Rego::String(text)]) => {
             String::from_utf8(STANDARD.decode(text.as_bytes()).ok()?).is_err().then_some(BINARY)
         }
-        ("hex.decode", [Rego::String(text)]) => {
+        ("hex.decode", [Rego::String(text)]) if !text.contains('+') => {
             let byte = |at: usize| u8::from_str_radix(text.get(at..at.saturating_add(2))?, 16).ok();
             String::from_utf8((0..text.len()).step_by(2).map(byte).collect::<Option<_>>()?).is_err().then_some(BINARY)
         }
@@ -90,11 +93,15 @@ fn mishandled(name: &str, arguments: &[&Rego]) -> Option<&'static str> {
     }
 }
 
-/// Whether `instruction` takes the remainder of a whole number that regorus regards as a decimal, which would silently fail its rule.
+/// Whether `instruction` takes the remainder of an inexact integer, which would silently fail its rule.
 pub(super) fn is_inexact_remainder(instruction: &Instruction, registers: &[Rego]) -> bool {
     let Instruction::Mod { left, right, .. } = *instruction else { return false };
-    let mut numbers = [left, right].into_iter().filter_map(|index| registers.get(usize::from(index))?.as_number().ok());
-    numbers.any(|number| number.is_integer() && number.clone().modulo(&1u64.into()).is_err())
+    [left, right].into_iter().filter_map(|index| registers.get(usize::from(index))).any(is_inexact_integer)
+}
+
+/// Whether `value` is a whole number that regorus regards as a decimal.
+fn is_inexact_integer(value: &Rego) -> bool {
+    matches!(value, Rego::Number(number) if number.is_integer() && number.clone().modulo(&1u64.into()).is_err())
 }
 
 /// Whether Go reads the text as a finite number, in decimal or hexadecimal notation.
