@@ -22,6 +22,8 @@ use crate::store::anchor::{AnchorError, AnchorTarget};
 pub(crate) struct BucketCheck {
     tenant: TenantId,
     archives: Vec<AnchorTarget>,
+    /// Whether the next spans were already read once.
+    is_retry: bool,
     /// The start of the first span that has not been checked.
     pub(crate) next: u64,
     /// The number of spans that were checked.
@@ -32,7 +34,7 @@ pub(crate) struct BucketCheck {
 
 impl BucketCheck {
     pub(crate) fn new(tenant: TenantId, from: u64) -> Self {
-        BucketCheck { tenant, archives: Vec::new(), next: from, spans: 0, held: Vec::new() }
+        BucketCheck { tenant, archives: Vec::new(), is_retry: false, next: from, spans: 0, held: Vec::new() }
     }
 
     /// Whether the last checked span is held, so that the hold may continue.
@@ -62,8 +64,13 @@ impl BucketCheck {
         let results = tokio::time::timeout(STORAGE_TIMEOUT, self.read_holds(task, &known, &spans)).await;
         let results = results.map_err(|_| RetentionError::Bucket("the storage does not respond".to_owned()))?;
         let results = results.map_err(|error| RetentionError::Bucket(error.to_string()))?;
-        // A hold that was placed meanwhile may explain the flags, so these spans are read again.
+        // A hold that was placed meanwhile may explain the flags, so these spans are read again. Only once, because other tenants wait.
+        let is_retry = std::mem::take(&mut self.is_retry);
         if results.contains(&true) && recorded(task).await? != known {
+            if is_retry {
+                return Err(RetentionError::Bucket("the recorded holds changed during the check".to_owned()));
+            }
+            self.is_retry = true;
             return Ok(true);
         }
         spans.iter().zip(results).for_each(|(span, is_held)| self.note(span.start.0..span.end.0, is_held));

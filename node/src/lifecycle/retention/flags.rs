@@ -100,6 +100,8 @@ struct Check {
     restored: u64,
     /// Over all objects of the ledger; `None` when it is complete.
     all: Option<Walk>,
+    /// Whether a hold was placed during that walk, so that another must follow.
+    is_stale: bool,
     /// Over the spans that were anchored since the check began.
     recent: Walk,
 }
@@ -127,12 +129,14 @@ async fn take_turn(
     let check = match state.take() {
         // A release starts no new walk, which would set the flags that the operator's next release is lifting.
         Some(check) if holds.is_subset(&check.holds) => Check { holds, ..check },
+        // If each new hold restarted the walk, one tenant could keep it from reaching the objects of others.
+        Some(check) if may_set && check.all.is_some() => Check { holds, is_stale: true, ..check },
         _ => {
             let notes = task.lineages.signed().await?;
             let restored = notes.first().map_or(0, |note| note.lineage.size.0);
             let prefix = archive_of(&task.anchor, &notes).spans_prefix();
             let recent = Walk { prefix, after: format!("{anchored:020}") };
-            Check { holds, begun: Instant::now(), restored, all: Some(whole_ledger(task)), recent }
+            Check { holds, begun: Instant::now(), restored, all: Some(whole_ledger(task)), is_stale: false, recent }
         }
     };
     let check = state.insert(check);
@@ -142,12 +146,15 @@ async fn take_turn(
     let storage = task.anchor.storage().await?;
     let turn = Turn { storage, holds: &check.holds, current: check.recent.prefix.clone(), anchored, may_set };
     let recent = turn.advance(&mut check.recent).await;
-    let all = match &mut check.all {
+    let mut all = match &mut check.all {
         Some(walk) => turn.advance(walk).await?,
         None => Stop::End,
     };
     if matches!(all, Stop::End) {
         check.all = None;
+        if std::mem::take(&mut check.is_stale) {
+            (check.all, all) = (Some(whole_ledger(task)), Stop::Paused);
+        }
     }
     let stops = [all, recent?];
     publish(task, describe(&stops, check.restored, assent_storage::now()));
