@@ -34,7 +34,7 @@ impl HistoryMetrics {
             failures: add(r, "cold_read_failures", "Such reads that failed or returned other bytes"),
             cached: add(r, "cold_cache_bytes", "Size of the cache of pruned spans"),
             scrubbed: add(r, "scrubbed_spans", "Pruned spans that were reread in the background and had no damage"),
-            damaged: add(r, "archive_damaged", "1 while a pruned span is known to be damaged or unreadable"),
+            damaged: add(r, "archive_damaged", "1 while scrubbing finds a pruned span damaged or unreadable"),
             records: add(r, "state_records", "State records on disk, by kind"),
             resident: add(r, "state_records_in_memory", "Records in the state trie"),
         }
@@ -48,7 +48,7 @@ impl HistoryMetrics {
         self.failures.inner().fetch_max(cold.failures, Ordering::Relaxed);
         self.cached.set(cold.cached_bytes);
         self.scrubbed.inner().fetch_max(store.scrubbed_spans(), Ordering::Relaxed);
-        self.damaged.set(store.archive_damage().is_some().into());
+        self.damaged.set(store.scrub_warning().is_some().into());
         self.resident.set(store.resident_records());
         let set = |kind, count| self.records.get_or_create(&[("kind", kind)]).set(count);
         if let Some(Record::Census(census)) = view.get(&StateKey::Census).as_deref() {

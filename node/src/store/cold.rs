@@ -170,8 +170,12 @@ impl Store {
 
     /// The first damage to pruned history that a read of this process has found, or else the damage that scrubbing reports.
     pub fn archive_damage(&self) -> Option<String> {
-        let cold = self.cold.get()?;
-        cold.damage.get().cloned().or_else(|| cold.scrub_warning.lock().unwrap_or_else(PoisonError::into_inner).clone())
+        self.cold.get()?.damage.get().cloned().or_else(|| self.scrub_warning())
+    }
+
+    /// The damage that scrubbing reports. Unlike a reader's finding, it ends with the repair.
+    pub(crate) fn scrub_warning(&self) -> Option<String> {
+        self.cold.get()?.scrub_warning.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Verifies all that a reader could request of a span, bypassing the cache, and returns its approximate size.
