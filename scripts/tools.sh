@@ -54,10 +54,10 @@ conda_install() {
     has micromamba && cached_install "$name" micromamba create --quiet --yes --prefix "$TOOLS/$name" --channel conda-forge "$@"
 }
 
-# cargo_install CRATE VERSION: compiles a tool. This takes minutes, so try conda_install first.
+# cargo_install CRATE VERSION [ARGUMENT...]: compiles a tool. This takes minutes, so try conda_install first.
 cargo_install() {
     cached_install "cargo-$1-$2" env -u RUSTC_WORKSPACE_WRAPPER -u CARGO_TARGET_DIR \
-        cargo install --quiet --locked --debug --root "$TOOLS/cargo-$1-$2" "$1@$2"
+        cargo install --quiet --locked --debug --root "$TOOLS/cargo-$1-$2" "$1@$2" "${@:3}"
 }
 
 # apt_install PACKAGE...: installs Debian packages, or skips the suite if that is not possible. Check with `has` first.

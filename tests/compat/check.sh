@@ -39,7 +39,11 @@ for part; do
         vectors | cli | python) ;;
         protobuf) npm_install "buf-$BUF" "@bufbuild/buf@$BUF" ;;
         typescript) npm_install "typescript-$TYPESCRIPT" "typescript@$TYPESCRIPT" ;;
-        rust) cargo_install cargo-semver-checks "$SEMVER_CHECKS" ;;
+        rust)
+            # Its manifest optimizes all dependencies even in a debug build. Only the query engine is worth the time.
+            cargo_install cargo-semver-checks "$SEMVER_CHECKS" --config='profile.dev.package."*".opt-level=0' \
+                --config=profile.dev.package.{trustfall_core,async-graphql-parser,pest}.opt-level=1
+            ;;
         *) echo "compat: unknown part '$part'; choose from: ${QUICK[*]} rust" >&2; exit 2 ;;
     esac
 done
