@@ -7,6 +7,7 @@ import threading
 import time
 from base64 import urlsafe_b64encode
 
+import httpx
 import pytest
 from conftest import Node
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -140,3 +141,28 @@ def test_mistakes_in_the_configuration_are_named(tmp_path):
         (tmp_path / "client.toml").write_text(f'http_api = ["127.0.0.1:1"]\nidentity_token_file = "jwt"\n{text}')
         with pytest.raises(ValueError, match=cause):
             Assent.from_env("prod", config=tmp_path / "client.toml")
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+@pytest.mark.parametrize("path", ["/exchange", "/evaluate"])
+def test_the_timeout_doubles_after_each_timeout(pods, monkeypatch, path, is_async):
+    faults = [httpx.ReadError, httpx.ConnectTimeout, httpx.WriteTimeout, *[httpx.ReadTimeout] * 3]
+    timeouts = []
+
+    def failing(send):
+        def request(client, **sent):
+            if sent["url"].endswith(path):
+                timeouts.append(sent["timeout"].read)
+                if faults:
+                    raise faults.pop(0)("injected")
+            return send(client, **sent)
+
+        return request
+
+    for kind in (httpx.Client, httpx.AsyncClient):
+        monkeypatch.setattr(kind, "request", failing(kind.request))
+    project(pods)
+    assent = Assent.from_env("prod", config=pods.folder / "data/pod.toml", patience=600)
+    with assent.run("slow"):
+        assert asyncio.run(assent.evaluate_async("ping", {})) if is_async else assent.evaluate("ping", {})
+    assert timeouts[:7] == [3, 3, 3, 6, 12, 24, 24]

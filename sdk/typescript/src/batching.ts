@@ -19,6 +19,8 @@ export interface Command {
   /** The deadline by `Date.now`, at which `signal` aborts. */
   until: number;
   signal: AbortSignal;
+  /** Multiplies the time that the node may be silent. */
+  timeoutFactor: number;
   /** Withdraws the command while its batch waits. Once it is sent, the caller needs its result. */
   cancel?: AbortSignal | undefined;
   /** Keeps it out of batches, one of which may have lost the previous response. */
@@ -145,7 +147,8 @@ export class Batcher {
   async #exchange(members: Member[]): Promise<(Reply | undefined)[]> {
     const latest = members.map(({ command }) => command).reduce((a, b) => (b.until > a.until ? b : a));
     const body = `{"commands":[${members.map(member => commandText(member, latest.token)).join()}]}`;
-    const reply = await this.#counted({ ...latest, path: "/v1/batch", body });
+    const timeoutFactor = Math.max(...members.map(({ command }) => command.timeoutFactor));
+    const reply = await this.#counted({ ...latest, path: "/v1/batch", body, timeoutFactor });
     if ([403, 404, 405, 501].includes(reply.status)) this.#policy.suspend();
     else if (reply.status === 429 || reply.status >= 500) return members.map(() => reply);
     // Any other refusal may be about one command: a field of the wrong type makes the whole body malformed.

@@ -6,7 +6,7 @@ import type { Reply } from "./batching.js";
 import type { Place } from "./ledger.js";
 
 const CONNECT_MAX_MS = 2_000;
-/** How long a node may be silent during one attempt; the next attempt carries the same request id. */
+/** How long a node may be silent during the first attempt; the next attempt carries the same request id. */
 const ANSWER_MAX_MS = 5_000;
 /** After this time an unused connection is closed. It does not keep the process alive. */
 const IDLE_MAX_MS = 4_000;
@@ -18,6 +18,8 @@ export interface HttpRequest {
   headers: Record<string, string>;
   body?: string;
   signal: AbortSignal;
+  /** Multiplies the time that the node may be silent. */
+  timeoutFactor: number;
 }
 
 /** A request that got no response. */
@@ -43,7 +45,7 @@ export function agentFor({ ca, cert, key, domain }: Place): Agent {
 }
 
 /** Redirects are not followed. */
-export function send(agent: Agent, url: string, { body, ...options }: HttpRequest): Promise<Reply> {
+export function send(agent: Agent, url: string, { body, timeoutFactor, ...options }: HttpRequest): Promise<Reply> {
   return new Promise((resolve, reject) => {
     let wasSent = false;
     const fail = (error: Error) => reject(new NoResponse(options.signal.reason ?? error, wasSent));
@@ -56,7 +58,7 @@ export function send(agent: Agent, url: string, { body, ...options }: HttpReques
     sent.on("socket", socket => {
       const connected = () => {
         wasSent = true;
-        socket.setTimeout(ANSWER_MAX_MS);
+        socket.setTimeout(ANSWER_MAX_MS * timeoutFactor);
       };
       // In doubt the request counts as sent.
       if (socket.connecting) socket.setTimeout(CONNECT_MAX_MS).once("secureConnect", connected);

@@ -57,6 +57,7 @@ type Request =
 interface Deadline {
   until: number;
   signal: AbortSignal;
+  timeoutFactor: number;
 }
 
 interface Connection {
@@ -67,6 +68,8 @@ interface Connection {
 
 const PAUSE_FIRST_MS = 20;
 const PAUSE_LONGEST_MS = 500;
+/** The response timeout doubles after each such timeout, up to this factor, so that a slow request can succeed. */
+const TIMEOUT_FACTOR_MAX = 8;
 /** The requests that a policy decides. */
 const DECIDED = /^\/v1\/(evaluate|check|memory\/.*|messages|leases|leases\/delegate)$/;
 /** How a node from before kernel version 13 refuses these members. */
@@ -229,7 +232,7 @@ export class Ledger {
   async #repeat<A>(path: string, request: Request, patience = 1, behindMax = Infinity): Promise<Answer<A>> {
     if (this.#precondition && DECIDED.test(path)) await this.#precondition(this);
     let until = Date.now() + patience * this.#deadlineMs;
-    let [inDoubt, waits, behind] = [false, 0, 0];
+    let [inDoubt, waits, behind, timeoutFactor] = [false, 0, 0, 1];
     for (let pause = PAUSE_FIRST_MS; ; pause = Math.min(2 * pause, PAUSE_LONGEST_MS)) {
       // A request that may have been recorded cannot be withdrawn.
       if (inDoubt && request.method === "POST") request = { ...request, cancel: undefined, isAlone: true };
@@ -237,7 +240,7 @@ export class Ledger {
       const turns = isBatched ? this.#batchTurns : this.#turns;
       until += await turns.take();
       try {
-        const text = await this.#attempt(path, request, Math.max(until - Date.now(), 1));
+        const text = await this.#attempt(path, request, Math.max(until - Date.now(), 1), timeoutFactor);
         turns.answered();
         const answer: Json = JSON.parse(text);
         if (request.method === "POST") assertResponseTo(path, request.id, answer);
@@ -249,6 +252,9 @@ export class Ledger {
         const wait = Math.max(pause * (0.5 + Math.random() / 2), Math.min(failure.retryAfterMs, longest));
         inDoubt ||= failure.write === "outcome-unknown";
         if (failure.code === "BEHIND") behind += 1;
+        if (failure.code === "ETIMEDOUT" && failure.cause instanceof NoResponse && failure.cause.wasSent) {
+          timeoutFactor = Math.min(2 * timeoutFactor, TIMEOUT_FACTOR_MAX);
+        }
         if (failure.write === "refused" || behind >= behindMax || Date.now() + wait >= until) {
           // A refusal says nothing about the attempts before it.
           throw new NotDecided(failure.code, inDoubt ? "outcome-unknown" : failure.write, failure.message, {
@@ -273,15 +279,15 @@ export class Ledger {
     return this.#connection;
   }
 
-  async #attempt(path: string, request: Request, timeMs: number): Promise<string> {
+  async #attempt(path: string, request: Request, timeMs: number, timeoutFactor: number): Promise<string> {
     const connecting = this.#connected();
     try {
       const connection = await connecting;
-      const deadline = after(timeMs);
+      const deadline = after(timeMs, timeoutFactor);
       const { identity, token } = connection.place;
       if (!identity) return await this.#send(connection, path, request, token, deadline);
       for (let mayRepeat = true; ; mayRepeat = false) {
-        const exchanged = await this.#exchanged(connection, identity, timeMs);
+        const exchanged = await this.#exchanged(connection, identity, timeMs, timeoutFactor);
         try {
           return await this.#send(connection, path, request, exchanged, deadline);
         } catch (error) {
@@ -306,7 +312,7 @@ export class Ledger {
   ): Promise<string> {
     const { status, text } = await (request.method === "POST"
       ? connection.batcher.send({ ...request, path, token, ...deadline })
-      : this.#request(connection, path, request, token, deadline.signal));
+      : this.#request(connection, path, request, token, deadline));
     if (status >= 200 && status < 300) return text;
     throw Failure.answered(status, text);
   }
@@ -316,20 +322,21 @@ export class Ledger {
     path: string,
     request: Request,
     token: string,
-    signal: AbortSignal,
+    { signal, timeoutFactor }: Deadline,
   ): Promise<Reply> {
     return send(agent, `https://${place.addresses[this.#turn % place.addresses.length]}${path}`, {
       method: request.method,
       body: request.method === "POST" ? request.body : undefined,
       headers: { ...(token && { authorization: `Bearer ${token}` }), "content-type": "application/json", ...trace() },
       signal,
+      timeoutFactor,
     });
   }
 
   /** A bearer token from an exchange. If that fails, the call that needed it was not sent. */
-  #exchanged(connection: Connection, identity: Identity, timeMs: number): Promise<string> {
+  #exchanged(connection: Connection, identity: Identity, timeMs: number, timeoutFactor: number): Promise<string> {
     const post = (path: string, body: string) =>
-      this.#send(connection, path, { method: "POST", body }, "", after(timeMs));
+      this.#send(connection, path, { method: "POST", body }, "", after(timeMs, timeoutFactor));
     return this.#exchanger.token(identity, post).catch((error: unknown) => {
       if (error instanceof UnreadableToken) throw new Failure("IDENTITY_TOKEN", "refused", error.message);
       if (error instanceof UnsettledFile) throw new Failure("IDENTITY_TOKEN", "not-accepted", error.message);
@@ -346,8 +353,8 @@ export class Ledger {
     const connection: Connection = {
       place,
       agent: agentFor(place),
-      batcher: new Batcher(this.#batching, ({ path, body, token, signal }) =>
-        this.#request(connection, path, { method: "POST", body }, token, signal),
+      batcher: new Batcher(this.#batching, ({ path, body, token, ...deadline }) =>
+        this.#request(connection, path, { method: "POST", body }, token, deadline),
       ),
     };
     return connection;
@@ -411,8 +418,8 @@ function assertResponseTo(path: string, sent: string | undefined, { request_id: 
   throw new Failure("NOT_PROVEN", "outcome-unknown", "the response has the request_id of another request");
 }
 
-function after(timeMs: number): Deadline {
-  return { until: Date.now() + timeMs, signal: AbortSignal.timeout(timeMs) };
+function after(timeMs: number, timeoutFactor: number): Deadline {
+  return { until: Date.now() + timeMs, signal: AbortSignal.timeout(timeMs), timeoutFactor };
 }
 
 function said(error: unknown): string {

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { copyFileSync, writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { after, before, test } from "node:test";
+import { TLSSocket } from "node:tls";
 import { NotDecided, NotRecorded } from "assent-ledger";
 import { TestNode } from "./support/node.js";
 
@@ -59,6 +60,19 @@ test("a server that is silent, or is not the ledger's: nothing runs, within the 
   assert.equal(body.calls, 0);
   sockets.forEach(socket => socket.destroy());
   silent.close();
+});
+
+test("the timeout doubles after each timeout", async t => {
+  const [timeouts, { setTimeout }] = [[], TLSSocket.prototype];
+  t.mock.method(TLSSocket.prototype, "setTimeout", function (ms) {
+    // The first five response timeouts expire immediately. The shorter ones are for connecting and idle sockets.
+    if (ms >= 5_000 && timeouts.push(ms) <= 5) process.nextTick(() => this.emit("timeout"));
+    return setTimeout.call(this, ms);
+  });
+  const { body, pay } = counted(node.client({ deadlineMs: 120_000 }));
+  await pay(input);
+  assert.deepEqual(timeouts.slice(0, 7), [5_000, 10_000, 20_000, 40_000, 40_000, 40_000, 5_000]);
+  assert.equal(body.calls, 1);
 });
 
 test("a node that has stopped: nothing runs; when it is back, the same client goes on", async () => {

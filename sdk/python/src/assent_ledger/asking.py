@@ -20,6 +20,7 @@ from .errors import Undecided
 
 PAUSE_FIRST_SECONDS = 0.02
 PAUSE_LONGEST_SECONDS = 0.5
+TIMEOUT_FACTOR_MAX = 8
 OLDER_NODE = "the node runs an older release that lacks this feature; upgrade the cluster"
 OLDER_NODE_CODES = ("NO_SUCH_PATH", "UNIMPLEMENTED")
 SEPARATOR = re.compile(r"\s*[{:,]\s*")
@@ -40,6 +41,8 @@ class Attempt:
     pause: float = 0.0
     is_alone: bool = False
     """Whether to keep it out of batches, one of which may have lost the previous response."""
+    timeout_factor: int = 1
+    """Multiplies the response timeout. It doubles after each such timeout, so that a slow request can succeed."""
 
 
 @dataclass(frozen=True)
@@ -80,15 +83,17 @@ def ask(
     until = time.monotonic() + pause + patience
     longest = PAUSE_FIRST_SECONDS
     before: Failure | None = None
-    behind, is_alone = 0, False
+    behind, is_alone, timeout_factor = 0, False, 1
     while True:
         try:
-            read = answer(path, (yield Attempt(path, body, until, pause, is_alone)), exact)
+            read = answer(path, (yield Attempt(path, body, until, pause, is_alone, timeout_factor)), exact)
         except httpx.PoolTimeout as error:
             # There was no time for another attempt: the one before says why there is no answer.
             read = before or lost(error)
         except httpx.RequestError as error:
             read = lost(error)
+            if isinstance(error, httpx.ReadTimeout | httpx.WriteTimeout):
+                timeout_factor = min(2 * timeout_factor, TIMEOUT_FACTOR_MAX)
         if not isinstance(read, Failure):
             if is_response_to(path, message or {}, read):
                 return read

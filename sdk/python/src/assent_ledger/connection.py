@@ -173,10 +173,10 @@ class Connection:
         target = self._source.now or self._source.find()
         # A node that has to be started takes its own time.
         until = attempt.until + time.monotonic() - begun
-        token = self._token(target) or self._obtain(target, until)
+        token = self._token(target) or self._obtain(target, until, attempt.timeout_factor)
         if isinstance(token, Reply):
             return token
-        attempt, since = Attempt(attempt.path, attempt.body, until, is_alone=attempt.is_alone), time.monotonic()
+        attempt, since = replace(attempt, until=until), time.monotonic()
         with self._turn(target, token, attempt, since, progress) as member:
             reply = (member.wait() if member else None) or self._request(target, token, since, progress, attempt)
         return self._heard(target, token, reply)
@@ -200,10 +200,10 @@ class Connection:
         until = attempt.until + time.monotonic() - begun
         token: str | Reply = self._token(target) or ""
         if not token:
-            token = await asyncio.to_thread(self._obtain, target, until)
+            token = await asyncio.to_thread(self._obtain, target, until, attempt.timeout_factor)
         if isinstance(token, Reply):
             return token
-        attempt, since = Attempt(attempt.path, attempt.body, until, is_alone=attempt.is_alone), time.monotonic()
+        attempt, since = replace(attempt, until=until), time.monotonic()
         with self._turn(target, token, attempt, since, progress) as member:
             reply = await member.wait_async() if member else None
             reply = reply or await self._request_async(target, token, since, progress, attempt)
@@ -242,8 +242,11 @@ class Connection:
         """The bearer token, unless an exchange has to come first."""
         return target.identity.current(partial(self._exchange, target)) if target.identity else target.token
 
-    def _obtain(self, target: Target, until: float) -> str | Reply:
-        return target.identity.obtain(partial(self._exchange, target), until) if target.identity else target.token
+    def _obtain(self, target: Target, until: float, timeout_factor: int) -> str | Reply:
+        def send(attempt: Attempt) -> Reply:
+            return self._exchange(target, replace(attempt, timeout_factor=timeout_factor))
+
+        return target.identity.obtain(send, until) if target.identity else target.token
 
     def _exchange(self, target: Target, attempt: Attempt) -> Reply:
         """Sends a request without a bearer token."""
@@ -370,12 +373,13 @@ def request(target: Target, token: str, attempt: Attempt, until: float) -> dict[
     left = until - time.monotonic()
     if left <= 0:
         raise httpx.PoolTimeout("too many calls are in flight")
+    timeout = min(left, ATTEMPT_SECONDS * attempt.timeout_factor)
     bearer = {"authorization": f"Bearer {token}"} if token else {}
     return {
         "method": "GET" if attempt.body is None else "POST",
         "url": target.address + attempt.path,
         "content": attempt.body,
         "headers": {**bearer, "content-type": "application/json", **trace()},
-        "timeout": httpx.Timeout(min(left, ATTEMPT_SECONDS), connect=min(left, CONNECT_SECONDS)),
+        "timeout": httpx.Timeout(timeout, connect=min(left, CONNECT_SECONDS)),
         "extensions": {"sni_hostname": target.domain} if target.domain else {},
     }
