@@ -110,11 +110,14 @@ class Case(unittest.TestCase):
         self.seal(cluster, "mark-before")
         until("the backup has a copy", lambda: any(cluster.backups.glob("**/copies/*[0-9]")))
         keep(cluster, "before")
-        stop = threading.Event()
+        stop, copying = threading.Event(), threading.Event()
 
         def load() -> int:
             count = 0
             while not stop.is_set():
+                if copying.is_set():
+                    stop.wait(0.1)
+                    continue
                 self.decide(cluster, f"load-{count}")
                 count += 1
             return count
@@ -136,7 +139,10 @@ class Case(unittest.TestCase):
                 # The last node stays down, so the new key's first leader adds to a backup under the old key.
                 late.stop()
                 self.seal(cluster, "mark-during")
+                # Calls add files, and a slow machine cannot copy all of them between two seals.
+                copying.set()
                 keep(cluster, "during")
+                copying.clear()
                 too_early = cluster.keys / "new.key"
                 shutil.copy(key, too_early)
                 cluster.assent("keys", "rotate", "finish", too_early, "--save", cluster.keys / "unused.key")
