@@ -1,7 +1,7 @@
 //! One call: attempts until an answer, a refusal or the deadline, all under the same request id.
 
 use core::future::Future;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use futures::FutureExt;
 use tonic::metadata::AsciiMetadataValue;
@@ -10,7 +10,7 @@ use tonic::{Request, Response, Status};
 
 pub(crate) use crate::batch::ANSWER_BYTES_MAX;
 use crate::batch::{self, Batchable};
-use crate::deadline::{Deadline, backoff};
+use crate::deadline::{AttemptTimeout, Deadline, backoff};
 use crate::endpoints::{Connection, Endpoints};
 use crate::error::{ClientError, Effect, Failure, History, Kind};
 use crate::traced::name_trace;
@@ -91,9 +91,10 @@ where
 {
     let mut history = History::default();
     let mut backoff = backoff(endpoints.policy());
+    let mut limit = AttemptTimeout::new(endpoints.policy());
     let mut may_exchange_again = endpoints.exchanges();
     loop {
-        let failure = match attempt(endpoints, deadline, message.clone(), &send).await {
+        let failure = match attempt(endpoints, deadline, &mut limit, message.clone(), &send).await {
             Ok(answer) => return Ok(answer),
             Err(failure) => failure,
         };
@@ -110,13 +111,19 @@ where
     }
 }
 
-async fn attempt<Q, A, F, Fut>(endpoints: &Endpoints, deadline: Deadline, message: Q, send: &F) -> Result<A, Failure>
+async fn attempt<Q, A, F, Fut>(
+    endpoints: &Endpoints,
+    deadline: Deadline,
+    limit: &mut AttemptTimeout,
+    message: Q,
+    send: &F,
+) -> Result<A, Failure>
 where
     F: Fn(Connection, Request<Q>, Duration) -> Fut,
     Fut: Future<Output = Result<A, Failure>>,
 {
-    let token = endpoints.authorization(deadline).await?;
-    let result = attempt_with(endpoints, token.as_ref(), deadline, message, send).await;
+    let token = endpoints.authorization_within(deadline, limit).await?;
+    let result = attempt_with(endpoints, token.as_ref(), deadline, limit, message, send).await;
     if let (Err(failure), Some(token)) = (&result, &token)
         && failure.is_about_credential()
     {
@@ -130,6 +137,7 @@ pub(crate) async fn attempt_with<Q, A, F, Fut>(
     endpoints: &Endpoints,
     token: Option<&AsciiMetadataValue>,
     deadline: Deadline,
+    limit: &mut AttemptTimeout,
     message: Q,
     send: &F,
 ) -> Result<A, Failure>
@@ -138,13 +146,14 @@ where
     Fut: Future<Output = Result<A, Failure>>,
 {
     let connection = endpoints.connection(deadline).await?;
-    let time = deadline.attempt(endpoints.policy().attempt_max);
+    let (time, sent) = (deadline.attempt(limit.next), Instant::now());
     let (address, request) = (connection.address.clone(), authorized(message, token, time));
     let failure = match tokio::time::timeout(time, send(connection, request, time)).await {
         Ok(Ok(response)) => return Ok(response),
         Ok(Err(failure)) => failure,
         Err(_) => Failure::timeout(),
     };
+    limit.failed_after(sent.elapsed());
     if failure.effect != Effect::Refused && failure.code != ISSUER_UNAVAILABLE && !failure.is_quota_exceeded() {
         if failure.answered && failure.code == OVERLOADED {
             endpoints.not_accepted().await;

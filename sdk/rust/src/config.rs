@@ -43,7 +43,7 @@ impl fmt::Debug for ClientConfig {
 pub struct RetryPolicy {
     /// Longest time for a connection to come up. Default 2 s.
     pub connect_max: Duration,
-    /// Longest time to wait for one attempt's answer; the next attempt carries the same request id. Default 3 s.
+    /// Timeout of a call's first attempt; the next one carries the same request id. After a timeout it doubles, up to 8 times this. Default 3 s.
     pub attempt_max: Duration,
     /// First pause. Default 20 ms.
     pub pause_first: Duration,

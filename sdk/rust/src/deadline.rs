@@ -44,6 +44,23 @@ impl Deadline {
     }
 }
 
+/// The timeout of a call's attempts. It grows, or a slow request could never finish and its retries would overload the nodes.
+pub(crate) struct AttemptTimeout {
+    pub(crate) next: Duration,
+    longest: Duration,
+}
+
+impl AttemptTimeout {
+    pub(crate) fn new(policy: &RetryPolicy) -> Self {
+        AttemptTimeout { next: policy.attempt_max, longest: policy.attempt_max.saturating_mul(8) }
+    }
+
+    /// Goes by the elapsed time, because a node reports a timeout shortly before the client's own ends.
+    pub(crate) fn failed_after(&mut self, elapsed: Duration) {
+        self.next = elapsed.saturating_mul(2).clamp(self.next, self.longest);
+    }
+}
+
 /// The pauses between attempts that a policy specifies.
 pub(crate) fn backoff(policy: &RetryPolicy) -> Backoff {
     Backoff::new(policy.pause_first, policy.pause_longest)

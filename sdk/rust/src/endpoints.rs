@@ -17,7 +17,7 @@ use crate::batch::{self, Batcher};
 use crate::call::authorized;
 use crate::certificate::{OwnCertificate, fault};
 use crate::config::{ClientConfig, RetryPolicy};
-use crate::deadline::Deadline;
+use crate::deadline::{AttemptTimeout, Deadline};
 use crate::error::{ClientError, Failure, with_causes};
 use crate::exchange::Exchanger;
 
@@ -178,9 +178,18 @@ impl Endpoints {
 
     /// The `authorization` value for a call, after an exchange if one is needed.
     pub(crate) async fn authorization(&self, deadline: Deadline) -> Result<Option<AsciiMetadataValue>, Failure> {
+        self.authorization_within(deadline, &mut AttemptTimeout::new(self.policy())).await
+    }
+
+    /// The same for a call that retries: a token exchange shares its growing timeout.
+    pub(crate) async fn authorization_within(
+        &self,
+        deadline: Deadline,
+        limit: &mut AttemptTimeout,
+    ) -> Result<Option<AsciiMetadataValue>, Failure> {
         match &self.exchanger {
             // Boxed, so that the futures of all calls stay small.
-            Some(exchanger) => Box::pin(exchanger.header(self, deadline)).await.map(Some),
+            Some(exchanger) => Box::pin(exchanger.header(self, deadline, limit)).await.map(Some),
             None => Ok(self.token.clone()),
         }
     }

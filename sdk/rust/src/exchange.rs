@@ -13,7 +13,7 @@ use tonic::metadata::AsciiMetadataValue;
 use zeroize::Zeroizing;
 
 use crate::call::{attempt_with, outcome};
-use crate::deadline::Deadline;
+use crate::deadline::{AttemptTimeout, Deadline};
 use crate::endpoints::{Connection, Endpoints, bearer};
 use crate::error::{ClientError, Effect, Failure};
 use crate::request_id::RequestId;
@@ -178,6 +178,7 @@ impl Exchanger {
         self: &Arc<Self>,
         endpoints: &Endpoints,
         deadline: Deadline,
+        limit: &mut AttemptTimeout,
     ) -> Result<AsciiMetadataValue, Failure> {
         if let Some((header, is_due)) = self.valid() {
             if is_due {
@@ -189,7 +190,7 @@ impl Exchanger {
         let _turn = turn.map_err(|_| unsent(Failure::timeout()))?;
         match self.valid() {
             Some((header, _)) => Ok(header),
-            None => self.exchange(endpoints, deadline).await,
+            None => self.exchange(endpoints, deadline, limit).await,
         }
     }
 
@@ -201,7 +202,7 @@ impl Exchanger {
         let renewal = async {
             let _turn = self.exchanging.lock().await;
             if matches!(self.valid(), Some((_, true))) {
-                let _ = self.exchange(endpoints, deadline).await;
+                let _ = self.exchange(endpoints, deadline, &mut AttemptTimeout::new(endpoints.policy())).await;
             }
         };
         let _ = tokio::time::timeout(RENEWAL_WAIT, Box::pin(renewal)).await;
@@ -211,17 +212,22 @@ impl Exchanger {
     async fn renew(self: Arc<Self>, endpoints: Endpoints) {
         if let Ok(_turn) = self.exchanging.try_lock() {
             let deadline = Deadline::after(endpoints.policy().connect_max + endpoints.policy().attempt_max);
-            let _ = self.exchange(&endpoints, deadline).await;
+            let _ = self.exchange(&endpoints, deadline, &mut AttemptTimeout::new(endpoints.policy())).await;
         }
     }
 
-    async fn exchange(&self, endpoints: &Endpoints, deadline: Deadline) -> Result<AsciiMetadataValue, Failure> {
+    async fn exchange(
+        &self,
+        endpoints: &Endpoints,
+        deadline: Deadline,
+        limit: &mut AttemptTimeout,
+    ) -> Result<AsciiMetadataValue, Failure> {
         let (request, secret) = self.identity.request()?;
         let (header, sent) = (bearer(&secret).map_err(unusable)?, Instant::now());
         let send = |connection: Connection, message: Request<v1::ExchangeTokenRequest>, _| async move {
             outcome(ControlClient::new(connection.channel).exchange_token(message).await)
         };
-        let response = attempt_with(endpoints, None, deadline, request, &send).await.map_err(unsent)?;
+        let response = attempt_with(endpoints, None, deadline, limit, request, &send).await.map_err(unsent)?;
         let lifetime = Duration::from_millis(response.expires_in_ms.into());
         let (renew_at, expires) = (sent + lifetime / 2, sent + lifetime);
         let name = response.name;

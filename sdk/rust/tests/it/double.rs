@@ -27,6 +27,8 @@ pub enum Step {
     RecordAndFail,
     /// Records, and never answers.
     RecordAndHang,
+    /// Records, and answers after this time.
+    RecordAndWait(Duration),
     /// Records, and changes the answer.
     RecordAndForge(fn(&Ledger, &mut v1::EvaluateResponse)),
 }
@@ -160,6 +162,7 @@ impl Double {
                 return Err(failure(Code::Unavailable, Some("outcome-unknown"), "LEADER_LOST"));
             }
             Some(Step::RecordAndHang) => tokio::time::sleep(Duration::from_secs(60)).await,
+            Some(Step::RecordAndWait(time)) => tokio::time::sleep(time).await,
             Some(Step::RecordAndForge(forge)) => forge(self.state.lock().unwrap().ledger(), &mut answer),
             _ => {}
         }

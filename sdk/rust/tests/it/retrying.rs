@@ -40,6 +40,16 @@ async fn retries_carry_one_request_id_and_record_once() {
 }
 
 #[tokio::test]
+async fn a_request_that_outlasts_the_first_attempt_succeeds() {
+    let (pki, double) = one(vec![Step::RecordAndWait(Duration::from_secs(1)); 100]).await;
+    let mut config = pki.config(&[&double.address]);
+    config.retry.attempt_max = Duration::from_millis(400);
+    let client = assent_sdk::Client::new(config).unwrap();
+    assert!(client.evaluate(request("mail"), soon()).await.unwrap().is_allowed());
+    assert_eq!(double.state.lock().unwrap().recorded.len(), 1);
+}
+
+#[tokio::test]
 async fn refused_is_final_and_says_so() {
     let (pki, double) = one([REFUSED]).await;
     let error = pki.client(&[&double.address]).evaluate(request("mail"), soon()).await.unwrap_err();
