@@ -155,6 +155,7 @@ class InDirectory(Pruning, Case):
         pack.write_bytes(sound.replace(b"mail.send", b"mail.sent"))
         self.assert_refused("ARCHIVE_DAMAGED")
         self.troubled("the archive is damaged")
+        self.assertGreater(self.metric("cold_read_failures_total")[0], 0)
         pack.unlink()
         self.assert_refused("is missing although its retention has not ended")
         pack.write_bytes(sound)

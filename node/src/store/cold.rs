@@ -88,8 +88,9 @@ impl ColdReader {
         }
     }
 
-    /// Tells the operator of damage, which otherwise only the reader would see.
+    /// Counts a failed read and reports damage, which otherwise only the reader would see.
     pub(super) fn noted(&self, error: StoreError) -> StoreError {
+        self.cache.count_failure();
         if matches!(error, StoreError::Cold(ColdError::Damaged { .. })) && self.damage.set(error.to_string()).is_ok() {
             tracing::error!(%error, "pruned history cannot be read");
         }
@@ -152,7 +153,7 @@ impl ColdReader {
 pub struct ColdFigures {
     /// Loads from the archive into the cache.
     pub reads: u64,
-    /// Those that failed.
+    /// Reads that failed or found a held entry deleted.
     pub failures: u64,
     /// The size of the cache.
     pub cached_bytes: u64,

@@ -47,6 +47,10 @@ impl Cache {
         ColdFigures { ..self.inner().1 }
     }
 
+    pub(super) fn count_failure(&self) {
+        self.inner().1.failures += 1;
+    }
+
     pub(super) fn get<T: Cached>(&self, span: TreeSize, tenant: Option<Hash>) -> Option<Arc<T>> {
         touch(&mut self.inner().0, (span, tenant, TypeId::of::<T>()))
     }
@@ -65,7 +69,7 @@ impl Cache {
         let loaded = crate::support::runtime::run_blocking(load);
         let (items, figures) = &mut *self.inner();
         figures.reads += 1;
-        let value = Arc::new(loaded.inspect_err(|_| figures.failures += 1)?);
+        let value = Arc::new(loaded?);
         if touch::<T>(items, key).is_none() {
             let bytes = value.bytes() as u64;
             figures.cached_bytes += bytes;
@@ -105,6 +109,6 @@ mod tests {
             assert!(cache.figures().cached_bytes <= 1_000);
         }
         assert!(!read(1, Err(())) && read(1, Ok(100)));
-        assert_eq!((cache.figures().reads, cache.figures().failures), (102, 1));
+        assert_eq!(cache.figures().reads, 102);
     }
 }
