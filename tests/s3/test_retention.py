@@ -91,6 +91,20 @@ class OnMinio(BucketCase):
         self.assent("hold", "release", "case", "--tenant", "acme")
         self.assertIn("the bucket has a legal hold", self.program(*OFFBOARD, code=1))
 
+    def test_a_failing_object_leaves_no_other_without_its_hold(self) -> None:
+        self.cluster.environment = {**self.cluster.environment, "ASSENT_SET_LEGAL_HOLDS": "1"}
+        first, second, *_, last = self.spans(6)
+        broken = self.objects(second)["pack-1"]["Key"]
+        self.fault = lambda request: (self.deny_reading_holds if broken in request.path else self.forward)(request)
+        self.assent("hold", "place", "late", "--tenant", "acme", f"--from={second}", "--no-bucket")
+        self.until_doctor_reports("cannot read or set S3 legal holds")
+        self.assent("hold", "place", "early", "--tenant", "acme", f"--through={first}", "--no-bucket")
+        until("the others are held", lambda: "pack-1" in self.held(first) & self.held(last), 180)
+        self.assertNotIn("pack-1", self.held(second))
+        self.fault = self.forward
+        self.until_doctor_reports("all held objects had an S3 legal hold")
+        self.assertIn("pack-1", self.held(second))
+
     def test_only_an_unexplained_flag_binds_a_neighbour(self) -> None:
         self.cluster.seal_seconds = 300
         self.spans(0)

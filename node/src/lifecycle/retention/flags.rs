@@ -12,7 +12,9 @@ use futures::TryStreamExt;
 use futures::future::join_all;
 
 use super::Retention;
-use super::limits::{FLAG_BATCHES_PER_TURN, FLAGS_AT_ONCE, FLAGS_GRACE_MICROS, FLAGS_REREAD, PAUSE, RETRY};
+use super::limits::{
+    FLAG_BATCHES_PER_TURN, FLAG_FAILURES_MAX, FLAGS_AT_ONCE, FLAGS_GRACE_MICROS, FLAGS_REREAD, PAUSE, RETRY,
+};
 use super::proposal::{RetentionError, read};
 use crate::store::anchor::{AnchorError, archive_of};
 
@@ -22,6 +24,7 @@ const OPT_IN: &str = "ASSENT_SET_LEGAL_HOLDS";
 /// The name prefix of holds that were imported from the bucket.
 pub(super) const IMPORTED: &str = "bucket/";
 
+const FAILED: &str = "cannot read or set S3 legal holds";
 const PENDING: &str = "the held objects are still being checked";
 
 /// The holds of all tenants, except imported ones: the author of such a flag may have meant any tenant in the pack.
@@ -74,7 +77,7 @@ pub(super) async fn maintain(task: &Arc<Retention>) {
             let is_repeated = std::mem::replace(&mut has_failed, result.is_err());
             match result {
                 Ok(true) => pause = PAUSE,
-                Err(error) if is_repeated => publish(task, Err(format!("cannot read or set S3 legal holds: {error}"))),
+                Err(error) if is_repeated => publish(task, Err(format!("{FAILED}: {error}"))),
                 _ => {}
             }
         } else {
@@ -104,6 +107,8 @@ struct Check {
     is_stale: bool,
     /// Over the spans that were anchored since the check began.
     recent: Walk,
+    /// Objects whose flag could not be set. Each turn retries them, so that the walks can protect the others.
+    failed: Vec<StoredObject>,
 }
 
 /// A resumable listing.
@@ -116,6 +121,7 @@ enum Stop {
     End,
     Paused,
     Missing(StoredObject),
+    Failed(String),
 }
 
 /// Continues the check and publishes its report; returns whether more objects are waiting.
@@ -136,7 +142,15 @@ async fn take_turn(
             let restored = notes.first().map_or(0, |note| note.lineage.size.0);
             let prefix = archive_of(&task.anchor, &notes).spans_prefix();
             let recent = Walk { prefix, after: format!("{anchored:020}") };
-            Check { holds, begun: Instant::now(), restored, all: Some(whole_ledger(task)), is_stale: false, recent }
+            Check {
+                holds,
+                begun: Instant::now(),
+                restored,
+                all: Some(whole_ledger(task)),
+                is_stale: false,
+                recent,
+                failed: Vec::new(),
+            }
         }
     };
     let check = state.insert(check);
@@ -145,9 +159,10 @@ async fn take_turn(
     }
     let storage = task.anchor.storage().await?;
     let turn = Turn { storage, holds: &check.holds, current: check.recent.prefix.clone(), anchored, may_set };
-    let recent = turn.advance(&mut check.recent).await;
+    let retried = turn.retry(&mut check.failed).await;
+    let recent = turn.advance(&mut check.recent, &mut check.failed).await;
     let mut all = match &mut check.all {
-        Some(walk) => turn.advance(walk).await?,
+        Some(walk) => turn.advance(walk, &mut check.failed).await?,
         None => Stop::End,
     };
     if matches!(all, Stop::End) {
@@ -156,7 +171,8 @@ async fn take_turn(
             (check.all, all) = (Some(whole_ledger(task)), Stop::Paused);
         }
     }
-    let stops = [all, recent?];
+    let retried = retried.unwrap_or(if check.failed.is_empty() { Stop::End } else { Stop::Paused });
+    let stops = [retried, all, recent?];
     publish(task, describe(&stops, check.restored, assent_storage::now()));
     Ok(stops.iter().any(|stop| matches!(stop, Stop::Paused)))
 }
@@ -172,6 +188,7 @@ fn describe(stops: &[Stop], restored: u64, now: Time) -> Result<String, String> 
         let text = match stop {
             Stop::End => continue,
             Stop::Paused => PENDING.to_owned(),
+            Stop::Failed(cause) => return Err(format!("{FAILED}: {cause}")),
             Stop::Missing(StoredObject { path, written, .. }) => {
                 let text =
                     format!("S3 legal holds are missing, first on {path}: run assent hold sync, or set {OPT_IN}=1");
@@ -197,7 +214,20 @@ struct Turn<'a> {
 }
 
 impl Turn<'_> {
-    async fn advance(&self, walk: &mut Walk) -> Result<Stop, StorageError> {
+    /// Keeps the objects that fail again, and reports the first.
+    async fn retry(&self, failed: &mut Vec<StoredObject>) -> Option<Stop> {
+        let checks: Vec<_> = failed.iter().map(|object| self.protect(object)).collect();
+        let (results, mut first) = (join_all(checks).await, None);
+        for (object, result) in std::mem::take(failed).into_iter().zip(results) {
+            if let Err(error) = result {
+                first.get_or_insert_with(|| Stop::Failed(format!("{}: {error}", object.path)));
+                failed.push(object);
+            }
+        }
+        first
+    }
+
+    async fn advance(&self, walk: &mut Walk, failed: &mut Vec<StoredObject>) -> Result<Stop, StorageError> {
         let mut objects = self.storage.list(&walk.prefix, &walk.after);
         let mut is_listed = false;
         for _ in 0..FLAG_BATCHES_PER_TURN {
@@ -213,9 +243,10 @@ impl Turn<'_> {
             let results = join_all(checks).await;
             for (object, result) in batch.into_iter().zip(results) {
                 match result {
-                    // A lifecycle rule may have deleted the object since the listing.
-                    Ok(true) | Err(StorageError::Refused { status: 404, .. }) => {}
+                    Ok(true) => {}
                     Ok(false) => return Ok(Stop::Missing(object)),
+                    Err(_) if failed.iter().any(|known| known.path == object.path) => {}
+                    Err(_) if self.may_set && failed.len() < FLAG_FAILURES_MAX => failed.push(object.clone()),
                     Err(error) => return Err(error),
                 }
                 walk.after = object.path.get(walk.prefix.len() + 1..).unwrap_or_default().to_owned();
@@ -234,6 +265,14 @@ impl Turn<'_> {
 
     /// Sets an object's missing flag if permitted. Returns false if the flag is still missing.
     async fn protect(&self, object: &StoredObject) -> Result<bool, StorageError> {
+        match self.protect_existing(object).await {
+            // A lifecycle rule may have deleted the object since the listing.
+            Err(StorageError::Refused { status: 404, .. }) => Ok(true),
+            result => result,
+        }
+    }
+
+    async fn protect_existing(&self, object: &StoredObject) -> Result<bool, StorageError> {
         // Attestations and bases keep arriving after a hold's last entry, so only spans are reported.
         if (!self.may_set && span_of(&object.path).is_none())
             || !self.holds.needs_flag(self.storage, &object.path).await?

@@ -22,6 +22,8 @@ pub(super) const IMPORTED_HOLDS_MAX: usize = assent_kernel::limits::HOLDS_MAX / 
 pub(super) const FLAGS_AT_ONCE: usize = 8;
 /// Such batches after which the leader reads the recorded holds again and turns to new spans.
 pub(super) const FLAG_BATCHES_PER_TURN: usize = 32;
+/// Failing objects that the leader skips and retries. With more, the bucket itself is failing, and the leader waits.
+pub(super) const FLAG_FAILURES_MAX: usize = 32;
 /// The time that a scheduled `assent hold sync` has to flag a new object: half of the shortest lock.
 pub(super) const FLAGS_GRACE_MICROS: u64 = assent_kernel::limits::DAY_MICROS / 2;
 /// The interval at which all flags are read again, because other tools can clear them.
