@@ -227,6 +227,12 @@ fn differences_are_corrected_with_and_without_a_declared_result() {
         ("decision if substring(\"ab\", 0, x) != \"ab\"", "1.0", "1e19"),
         ("bad if (x * 1.5) % 7 != 0\ndecision if not bad", "14", "10000000000000000"),
         ("bad if bits.and(x * 1.5, 1) == 0\ndecision if not bad", "2", "10000000000000000"),
+        ("decision if not x[_] == \"evil\"", r#"["a"]"#, r#"["a", "evil"]"#),
+        ("decision if { not(abs(x[_]) + 1 > 5) }", "[1]", "[1, 9]"),
+        ("decision if not x[_] = 7", "[1]", "[1, 7]"),
+        ("decision if not x[i] > 5", "[1]", "[1, 7]"),
+        ("decision if not count([v | some v in x; v = 7]) == 0", "[7]", "[1]"),
+        ("bad if not x[_] == 7\ndecision if not bad", "[7]", "[]"),
         ("f(_) := 1\ndecision if f(x[0]) == 1", "[1]", "[]"),
         ("decision if count([x[_][0] | true]) == 2", "[[1], [2]]", "[[1], []]"),
     ] {

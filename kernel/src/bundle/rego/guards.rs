@@ -6,6 +6,8 @@
 //! regorus also takes the variables of `every` for unbound, so that `team[r]` in its body iterates over `team`. They are renamed, and assigned
 //! to their old names at the start of the body.
 
+use std::collections::BTreeSet;
+
 use regorus::unstable::{AssignOp, BoolOp, Expr, Literal, Query, Span};
 
 use super::builtins::{Standing, standing};
@@ -35,12 +37,22 @@ impl Guards {
         // regorus schedules `_ = x` as a definition of `x`, possibly before the real one, and joins it with a parenthesis on the next line.
         let test = if self.is_cross_check { " == null" } else { "" };
         let mut edits: Vec<(usize, String)> = Vec::new();
+        let bound: BTreeSet<&str> = query.stmts.iter().flat_map(|statement| bindings(&statement.literal)).collect();
         for statement in &query.stmts {
             let mut before = Vec::new();
             match &statement.literal {
                 Literal::NotExpr { expr, span } => {
                     before = operands(expr, true);
-                    self.negated_loops.extend(iterates(expr).then(|| span.clone()));
+                    let (indexes, has_comprehension) = loops(expr);
+                    let has_wildcard = indexes.contains(&"_");
+                    self.negated_loops.extend(has_wildcard.then(|| span.clone()));
+                    if self.is_cross_check
+                        && (has_wildcard || has_comprehension || indexes.iter().any(|name| !bound.contains(name)))
+                    {
+                        edits.extend(negation(&statement.span, &before));
+                        self.has_corrections = true;
+                        continue;
+                    }
                 }
                 Literal::Every { key, value, query, .. } => {
                     let body = query.stmts.first().map_or(0, |first| start(first.span.start));
@@ -81,7 +93,7 @@ impl Guards {
         }
         // Some terms get no guard here. A bare name is defined if the query binds it.
         self.has_corrections |= results.iter().any(|term| match term {
-            Expr::Var { span, .. } => !query.stmts.iter().any(|statement| binds(&statement.literal, span.text())),
+            Expr::Var { span, .. } => !bound.contains(span.text()),
             Expr::RefDot { span, .. } | Expr::RefBrack { span, .. } | Expr::Call { span, .. } => {
                 span.text().contains("[_]")
             }
@@ -151,26 +163,50 @@ fn is_wildcard(expr: &Expr) -> bool {
     matches!(expr, Expr::Var { span, .. } if span.text() == "_")
 }
 
-/// Whether an expression, or one of its direct operands, is a reference with the index `_`.
-fn iterates(expr: &Expr) -> bool {
-    let operands: Vec<&Expr> = match expr {
-        Expr::BoolExpr { lhs, rhs, .. } | Expr::AssignExpr { lhs, rhs, .. } => vec![&**lhs, &**rhs],
-        Expr::Membership { value, .. } => vec![&**value],
-        Expr::Call { params, .. } => params.iter().map(|param| &**param).collect(),
-        other => vec![other],
-    };
-    let mut indexes = Vec::new();
-    for operand in operands {
-        descend(operand, &mut indexes);
+/// Rewrites `not E` as "E has no solution"; the keyword becomes part of a variable's name.
+///
+/// Under `not`, regorus ignores a comprehension's unifications. It also iterates over an unbound index, which OPA rejects, so that one failing
+/// element is enough. The guards have their own scope, where they cannot bind such an index.
+fn negation(statement: &Span, operands: &[&str]) -> Vec<(usize, String)> {
+    let at = offset(statement.start);
+    let mut edits = vec![
+        (at.saturating_add("not".len()), format!("__{at} := [true | ")),
+        (end(statement, statement.end), format!("]; not__{at} == []")),
+    ];
+    if !operands.is_empty() {
+        let guards = operands.join(" == null; _ = ");
+        edits.push((at, format!("__defined{at} := [true | _ = {guards} == null; true]; __defined{at} != []; ")));
     }
-    indexes.into_iter().any(is_wildcard)
+    edits
 }
 
-fn binds(literal: &Literal, name: &str) -> bool {
+/// The variables that an expression uses as indexes outside comprehensions, and whether it has a comprehension.
+fn loops(expr: &Expr) -> (Vec<&str>, bool) {
+    let (mut open, mut indexes, mut has_comprehension) = (vec![expr], Vec::new(), false);
+    while let Some(expr) = open.pop() {
+        match expr {
+            Expr::RefBrack { refr, index, .. } => {
+                indexes.extend(matches!(**index, Expr::Var { .. }).then(|| index.span().text()));
+                open.extend([&**refr, &**index]);
+            }
+            Expr::AssignExpr { lhs, rhs, .. } => open.extend([&**lhs, &**rhs]),
+            Expr::RefDot { refr: inner, .. } | Expr::UnaryExpr { expr: inner, .. } => open.push(inner),
+            Expr::Call { params, .. } => open.extend(params.iter().map(|param| &**param)),
+            Expr::ArrayCompr { .. } | Expr::SetCompr { .. } | Expr::ObjectCompr { .. } => has_comprehension = true,
+            other => push_parts(other, &mut open),
+        }
+    }
+    (indexes, has_comprehension)
+}
+
+fn bindings(literal: &Literal) -> Vec<&str> {
     match literal {
-        Literal::SomeIn { key, value, .. } => key.iter().chain([value]).any(|bound| bound.span().text() == name),
-        Literal::Expr { expr, .. } => matches!(&**expr, Expr::AssignExpr { lhs, .. } if lhs.span().text() == name),
-        _ => false,
+        Literal::SomeIn { key, value, .. } => key.iter().chain([value]).map(|bound| bound.span().text()).collect(),
+        Literal::Expr { expr, .. } => match &**expr {
+            Expr::AssignExpr { lhs, .. } => vec![lhs.span().text()],
+            _ => Vec::new(),
+        },
+        _ => Vec::new(),
     }
 }
 
@@ -237,17 +273,24 @@ fn references(mut open: Vec<&Expr>, with_variables: bool) -> Vec<&str> {
             {
                 found.push(span.text());
             }
-            Expr::Array { items, .. } | Expr::Set { items, .. } => open.extend(items.iter().map(|item| &**item)),
-            Expr::Object { fields, .. } => open.extend(fields.iter().flat_map(|(_, key, value)| [&**key, &**value])),
-            Expr::BinExpr { lhs, rhs, .. } | Expr::BoolExpr { lhs, rhs, .. } | Expr::ArithExpr { lhs, rhs, .. } => {
-                open.extend([&**lhs, &**rhs]);
-            }
-            Expr::Membership { key, value, collection, .. } => {
-                open.extend(key.as_deref().into_iter().chain([&**value, &**collection]));
-            }
-            _ => {}
+            other => push_parts(other, &mut open),
         }
     }
     found.retain(|text| *text != "_" && !text.contains("[_]"));
     found
+}
+
+/// Adds the items of a collection or the operands of a binary operator.
+fn push_parts<'a>(expr: &'a Expr, open: &mut Vec<&'a Expr>) {
+    match expr {
+        Expr::Array { items, .. } | Expr::Set { items, .. } => open.extend(items.iter().map(|item| &**item)),
+        Expr::Object { fields, .. } => open.extend(fields.iter().flat_map(|(_, key, value)| [&**key, &**value])),
+        Expr::BinExpr { lhs, rhs, .. } | Expr::BoolExpr { lhs, rhs, .. } | Expr::ArithExpr { lhs, rhs, .. } => {
+            open.extend([&**lhs, &**rhs]);
+        }
+        Expr::Membership { key, value, collection, .. } => {
+            open.extend(key.as_deref().into_iter().chain([&**value, &**collection]));
+        }
+        _ => {}
+    }
 }

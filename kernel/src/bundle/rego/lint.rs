@@ -62,8 +62,9 @@ pub(super) fn lint(policy: &RegoPolicy, survey: &Survey, tools: &Tools, at: Posi
         d.lint(at, LintKind::RegoDifference, message);
     }
     for place in survey.negated_loops.iter().take(ERRORS_MAX) {
-        let message =
-            format!("{place}: `not` with `[_]` holds if any one element fails the test (for all, use `every`)");
+        let message = format!(
+            "{place}: `not` with `[_]` can mean that any one element fails the test or that all do (use `some` or `every`)"
+        );
         d.lint(at, LintKind::RegoDifference, message);
     }
     lint_calls(policy, survey, at, d);
