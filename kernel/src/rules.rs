@@ -185,7 +185,8 @@ impl Version {
         self.0 >= 13
     }
 
-    /// Observe mode softens neither the baseline's replacement of a call nor its required obligations. Before version 13 the call ran as it was.
+    /// Observe mode softens neither the baseline's replacement of a call nor its required obligations, and runs no tool whose declaration it needs.
+    /// Before version 13 the call ran as it was.
     pub(crate) const fn enforces_whole_baseline(self) -> bool {
         self.0 >= 13
     }

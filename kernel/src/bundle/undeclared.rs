@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::cel::Cel;
 use super::contract::Contract;
 use super::rules::Rule;
+use crate::verdict::Verdict;
 
 /// Which rules and contract rules may concern tools that a bundle does not declare: those of their class that name no tool, for tools
 /// that rules name are declared.
@@ -12,6 +14,8 @@ use super::rules::Rule;
 pub(super) struct Undeclared {
     pub(super) contracts: ByClass,
     pub(super) rules: ByClass,
+    /// Whether a tool without any declaration could avoid a restriction of theirs.
+    pub(super) reads_declaration: bool,
 }
 
 /// Positions of what is about a class, and of what is about any.
@@ -27,8 +31,13 @@ impl Undeclared {
         let mut sorted = Undeclared::default();
         for (position, contract) in (0u32..).zip(contracts) {
             sorted.contracts.add(position, &contract.classes);
+            sorted.reads_declaration |= !contract.shadow && !contract.classes.is_empty();
         }
         for (position, rule) in (0u32..).zip(rules).filter(|(_, rule)| rule.tools.is_none()) {
+            let restricts = rule.verdict != Verdict::Allow || !rule.obligations.is_empty();
+            let selects = restricts && (rule.classes.is_some() || rule.actions.is_some());
+            sorted.reads_declaration |=
+                !rule.shadow && (selects || rule.condition.as_ref().is_some_and(Cel::reads_declaration));
             match &rule.classes {
                 Some(classes) => sorted.rules.add(position, classes),
                 None => sorted.rules.any.push(position),

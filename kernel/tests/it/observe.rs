@@ -146,6 +146,36 @@ fn a_call_never_runs_without_an_obligation_that_the_baseline_requires() {
 }
 
 #[test]
+fn an_undeclared_tool_runs_only_if_the_baseline_needs_no_declaration() {
+    let rule = |keys: &str| format!("rules: [{{id: r, {keys}}}]");
+    let rego = |keys: &str, value: &str| {
+        format!(r#"rego: {{modules: [{{file: p.rego, source: "package assent\ndecision := {value} != 1"}}], {keys}}}"#)
+    };
+    let by_class = rule("match: {toolClass: c}, decision: deny");
+    for (sections, runs) in [
+        (format!("{by_class}, tools: [{{name: t, class: d, action: a}}]"), true),
+        (by_class, false),
+        (rule("match: {toolClass: c}, decision: allow"), true),
+        (rule("match: {action: a}, decision: allow, obligations: [{type: redact}]"), false),
+        (rule("match: {}, condition: \"category == 'read'\", decision: deny"), false),
+        (rule("match: {}, condition: \"tool == 'other'\", decision: deny"), true),
+        ("contract: [{id: k, class: c, hard: true, require: [{argument: n, op: '<=', value: 5}]}]".to_owned(), false),
+        (rego("", "input.tool.class"), false),
+        (rego("", "input.tool.name"), true),
+        (rego("input: {t: input.tool}", "input.t.class"), false),
+        (rego("input: input.args", "input"), true),
+    ] {
+        let mut world = world_under(SOURCE);
+        upgrade(&mut world, 12);
+        activate_baseline(&mut world, &format!("{{name: baseline, version: 1, {sections}}}"));
+        assert_eq!(ask(&mut world, "t", "{}").effective, Verdict::Allow, "{sections} before version 13");
+        upgrade(&mut world, 13);
+        let decision = ask(&mut world, "t", "{}");
+        assert_eq!((decision.effective == Verdict::Allow, decision.codes), (runs, vec![UnknownTool]), "{sections}");
+    }
+}
+
+#[test]
 fn a_tool_that_nobody_declares_is_asked_all_that_takes_no_declaration() {
     let mut world = world();
     let decision = ask(&mut world, "nobody.knows", r#"{"x":1}"#);

@@ -167,6 +167,19 @@ impl Fault {
 }
 
 impl Cel {
+    /// Whether the condition reads more of the tool than its name.
+    pub(super) fn reads_declaration(&self) -> bool {
+        let mut open = vec![&self.root];
+        while let Some(expr) = open.pop() {
+            if let Kind::Name(Name::Class | Name::Action | Name::Actions | Name::Category | Name::RiskTier) = expr.kind
+            {
+                return true;
+            }
+            open.extend(expr.parts());
+        }
+        false
+    }
+
     /// Compiles the condition in `node`, or reports what is wrong at its place within the source.
     pub(super) fn read(node: &Node, patterns: &mut Patterns, d: &mut Diagnostics) -> Option<Cel> {
         let source = text(node, "condition", d)?;

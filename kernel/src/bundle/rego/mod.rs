@@ -67,6 +67,8 @@ pub struct RegoPolicy {
     shape: Option<Arc<ResultShape>>,
     mapping: Option<Arc<InputMapping>>,
     calls_glob: bool,
+    /// Whether it may read more of `input.tool` than the name.
+    pub(super) reads_declaration: bool,
 }
 
 impl fmt::Debug for RegoPolicy {
@@ -132,6 +134,7 @@ impl RegoPolicy {
             shape: shape.map(Arc::new),
             mapping: None,
             calls_glob,
+            reads_declaration: true,
         };
         Ok((policy, survey))
     }

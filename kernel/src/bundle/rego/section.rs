@@ -73,7 +73,8 @@ pub(in crate::bundle) fn read(
     }
     match RegoPolicy::compile_as(entry, shape, &modules, data.as_ref(), d.meaning, d.shared.as_ref()) {
         Ok((policy, survey)) => {
-            let policy = RegoPolicy { kinds: kinds.into(), mapping, ..policy };
+            let reads_declaration = survey.reads_declaration(mapping.as_deref());
+            let policy = RegoPolicy { kinds: kinds.into(), mapping, reads_declaration, ..policy };
             super::lint::lint(&policy, &survey, tools, at, d);
             files.warnings.iter().for_each(|warning| d.lint(at, LintKind::RegoDifference, warning.clone()));
             Some(policy)

@@ -7,6 +7,7 @@ use regorus::unstable::{Expr, Literal, Module, Query, Rule, RuleHead, Span};
 
 use super::guards::Guards;
 use super::heads::Head;
+use super::mapping::InputMapping;
 
 /// A rule's definition.
 pub(super) struct Definition {
@@ -112,6 +113,19 @@ impl Survey {
         self.indexing_loops.extend(self.guards.indexing_loops.iter().map(place));
         self.negated_loops.extend(self.guards.negated_loops.iter().map(place));
         core::mem::take(&mut self.guards)
+    }
+
+    /// Whether the policy's input can reveal more of the tool than its name.
+    pub(super) fn reads_declaration(&self, mapping: Option<&InputMapping>) -> bool {
+        let reads =
+            |path: &[String]| path.first().is_none_or(|it| it == "tool") && path.get(1).is_none_or(|it| it != "name");
+        if let Some(mapping) = mapping {
+            return mapping
+                .values()
+                .into_iter()
+                .any(|value| matches!(value, InputMapping::Reference(_, path) if reads(path)));
+        }
+        self.references.keys().filter_map(|path| path.split_first()).any(|(root, path)| root == "input" && reads(path))
     }
 
     fn refer(&mut self, mut path: Vec<String>, span: &Span, names: &Names) {

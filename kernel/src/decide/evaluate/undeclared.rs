@@ -10,6 +10,7 @@ use crate::decide::approvals;
 use crate::decide::call::CallRequest;
 use crate::decide::context::Context;
 use crate::reason::ReasonCode;
+use crate::rules::Version;
 use crate::state::StateRead;
 
 /// Finds what stands against the call besides its tool. An error is structural and final.
@@ -45,6 +46,9 @@ pub(super) fn observe<S: StateRead>(
     };
     // Only a declared tool can be replaced.
     judged.soft &= !policy::is_replaced_by_baseline(ctx, &judged.outcome);
+    if Version::in_force(ctx.state).enforces_whole_baseline() {
+        judged.soft &= !layers.baseline().is_some_and(|baseline| baseline.needs_declaration(&asked.evaluate.tool));
+    }
     judged.effects.rego_units = work.rego_spent();
     if let Err(code) = charged {
         against(&mut judged.outcome, code);

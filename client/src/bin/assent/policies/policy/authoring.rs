@@ -123,7 +123,7 @@ pub async fn activate(context: &Context, args: ActivateArgs) -> Result<(), CliEr
     if args.tenant == "-" && !avoidable.is_empty() {
         warn(&format!(
             "warning: these rules select tools by class or action: {}. Unless the baseline declares a tool, a tenant can avoid them by \
-             declaring the tool differently or not at all. Declare each tool that they must cover in the baseline",
+             declaring the tool differently. Declare each tool that they must cover in the baseline",
             avoidable.join(", ")
         ));
     }
