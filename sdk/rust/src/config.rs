@@ -43,7 +43,8 @@ impl fmt::Debug for ClientConfig {
 pub struct RetryPolicy {
     /// Longest time for a connection to come up. Default 2 s.
     pub connect_max: Duration,
-    /// Timeout of a call's first attempt; the next one carries the same request id. After a timeout it doubles, up to 8 times this. Default 3 s.
+    /// Timeout of a call's first attempt; the next one carries the same request id. Default 3 s.
+    /// A retry gets at least twice the time that the failed attempt took, up to 8 times this.
     pub attempt_max: Duration,
     /// First pause. Default 20 ms.
     pub pause_first: Duration,
