@@ -38,16 +38,21 @@ impl Guards {
         let test = if self.is_cross_check { " == null" } else { "" };
         let mut edits: Vec<(usize, String)> = Vec::new();
         let bound: BTreeSet<&str> = query.stmts.iter().flat_map(|statement| bindings(&statement.literal)).collect();
+        // A unification may be scheduled after the use of its variable.
+        let declarations = query.stmts.iter().filter(|statement| {
+            !matches!(&statement.literal, Literal::Expr { expr, .. } if matches!(**expr, Expr::AssignExpr { op: AssignOp::Eq, .. }))
+        });
+        let declared: BTreeSet<&str> = declarations.flat_map(|statement| bindings(&statement.literal)).collect();
         for statement in &query.stmts {
             let mut before = Vec::new();
             match &statement.literal {
                 Literal::NotExpr { expr, span } => {
                     before = operands(expr, true);
-                    let (indexes, has_comprehension) = loops(expr);
+                    let (indexes, has_pattern) = loops(expr);
                     let has_wildcard = indexes.contains(&"_");
                     self.negated_loops.extend(has_wildcard.then(|| span.clone()));
                     if self.is_cross_check
-                        && (has_wildcard || has_comprehension || indexes.iter().any(|name| !bound.contains(name)))
+                        && (has_wildcard || has_pattern || indexes.iter().any(|name| !declared.contains(name)))
                     {
                         edits.extend(negation(&statement.span, &before));
                         self.has_corrections = true;
@@ -165,7 +170,7 @@ fn is_wildcard(expr: &Expr) -> bool {
 
 /// Rewrites `not E` as "E has no solution"; the keyword becomes part of a variable's name.
 ///
-/// Under `not`, regorus ignores a comprehension's unifications. It also iterates over an unbound index, which OPA rejects, so that one failing
+/// Under `not`, regorus ignores that a pattern does not match. It also iterates over an unbound index, which OPA rejects, so that one failing
 /// element is enough. The guards have their own scope, where they cannot bind such an index.
 fn negation(statement: &Span, operands: &[&str]) -> Vec<(usize, String)> {
     let at = offset(statement.start);
@@ -180,23 +185,28 @@ fn negation(statement: &Span, operands: &[&str]) -> Vec<(usize, String)> {
     edits
 }
 
-/// The variables that an expression uses as indexes outside comprehensions, and whether it has a comprehension.
+/// The variables that an expression uses as indexes outside comprehensions, and whether it can match a pattern: in a unification, an index or
+/// a comprehension.
 fn loops(expr: &Expr) -> (Vec<&str>, bool) {
-    let (mut open, mut indexes, mut has_comprehension) = (vec![expr], Vec::new(), false);
+    let (mut open, mut indexes, mut has_pattern) = (vec![expr], Vec::new(), false);
     while let Some(expr) = open.pop() {
         match expr {
             Expr::RefBrack { refr, index, .. } => {
                 indexes.extend(matches!(**index, Expr::Var { .. }).then(|| index.span().text()));
+                has_pattern |= matches!(**index, Expr::Array { .. } | Expr::Object { .. });
                 open.extend([&**refr, &**index]);
             }
-            Expr::AssignExpr { lhs, rhs, .. } => open.extend([&**lhs, &**rhs]),
+            Expr::AssignExpr { lhs, rhs, .. } => {
+                has_pattern = true;
+                open.extend([&**lhs, &**rhs]);
+            }
             Expr::RefDot { refr: inner, .. } | Expr::UnaryExpr { expr: inner, .. } => open.push(inner),
             Expr::Call { params, .. } => open.extend(params.iter().map(|param| &**param)),
-            Expr::ArrayCompr { .. } | Expr::SetCompr { .. } | Expr::ObjectCompr { .. } => has_comprehension = true,
+            Expr::ArrayCompr { .. } | Expr::SetCompr { .. } | Expr::ObjectCompr { .. } => has_pattern = true,
             other => push_parts(other, &mut open),
         }
     }
-    (indexes, has_comprehension)
+    (indexes, has_pattern)
 }
 
 fn bindings(literal: &Literal) -> Vec<&str> {
