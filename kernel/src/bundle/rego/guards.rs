@@ -37,12 +37,7 @@ impl Guards {
         // regorus schedules `_ = x` as a definition of `x`, possibly before the real one, and joins it with a parenthesis on the next line.
         let test = if self.is_cross_check { " == null" } else { "" };
         let mut edits: Vec<(usize, String)> = Vec::new();
-        let bound: BTreeSet<&str> = query.stmts.iter().flat_map(|statement| bindings(&statement.literal)).collect();
-        // A unification may be scheduled after the use of its variable.
-        let declarations = query.stmts.iter().filter(|statement| {
-            !matches!(&statement.literal, Literal::Expr { expr, .. } if matches!(**expr, Expr::AssignExpr { op: AssignOp::Eq, .. }))
-        });
-        let declared: BTreeSet<&str> = declarations.flat_map(|statement| bindings(&statement.literal)).collect();
+        let declared = declared(query);
         for statement in &query.stmts {
             let mut before = Vec::new();
             match &statement.literal {
@@ -96,14 +91,7 @@ impl Guards {
             }
             edits.extend(before.into_iter().map(|text| (start(statement.span.start), format!("_ = {text}{test}; "))));
         }
-        // Some terms get no guard here. A bare name is defined if the query binds it.
-        self.has_corrections |= results.iter().any(|term| match term {
-            Expr::Var { span, .. } => !bound.contains(span.text()),
-            Expr::RefDot { span, .. } | Expr::RefBrack { span, .. } | Expr::Call { span, .. } => {
-                span.text().contains("[_]")
-            }
-            _ => true,
-        });
+        self.has_corrections |= has_unguarded_result(query, results);
         let yielded = references(results.to_vec(), false);
         edits.extend(yielded.into_iter().map(|text| (end(last.span.end), format!("; _ = {text}{test}"))));
         if is_body && !edits.is_empty() && query.span.start == first.span.start {
@@ -207,6 +195,26 @@ fn loops(expr: &Expr) -> (Vec<&str>, bool) {
         }
     }
     (indexes, has_pattern)
+}
+
+/// Some terms get no guard in the source. A bare name is defined if the query binds it.
+fn has_unguarded_result(query: &Query, results: &[&Expr]) -> bool {
+    let bound: BTreeSet<&str> = query.stmts.iter().flat_map(|statement| bindings(&statement.literal)).collect();
+    results.iter().any(|term| match term {
+        Expr::Var { span, .. } => !bound.contains(span.text()),
+        Expr::RefDot { span, .. } | Expr::RefBrack { span, .. } | Expr::Call { span, .. } => {
+            span.text().contains("[_]")
+        }
+        _ => true,
+    })
+}
+
+/// The variables that a query binds before their use. A unification may be scheduled after it.
+fn declared(query: &Query) -> BTreeSet<&str> {
+    let declarations = query.stmts.iter().filter(|statement| {
+        !matches!(&statement.literal, Literal::Expr { expr, .. } if matches!(**expr, Expr::AssignExpr { op: AssignOp::Eq, .. }))
+    });
+    declarations.flat_map(|statement| bindings(&statement.literal)).collect()
 }
 
 fn bindings(literal: &Literal) -> Vec<&str> {
