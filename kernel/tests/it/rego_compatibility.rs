@@ -250,6 +250,20 @@ fn differences_are_corrected_with_and_without_a_declared_result() {
 }
 
 #[test]
+fn a_long_loop_over_a_negation_fits_the_cross_checks_budget() {
+    let args = json!({"s": json!(vec![1; 600]).to_string()}).to_string();
+    for negation in ["not ok[[v, 1]]", "not ok[k]"] {
+        let rules = format!(
+            "k := 1\nok := {{1, [1, 1]}}\nx := json.unmarshal(input.args.s)\nbad if {{ some v in x; {negation} }}\ndecision if not bad"
+        );
+        for version in [12, 13] {
+            let mut world = world_at(version, &source("", &rules).replace("subject: a,", "subject: agent-1,"));
+            assert_eq!(ask(&mut world, "t", &args).effective, Verdict::Allow, "{negation} in version {version}");
+        }
+    }
+}
+
+#[test]
 fn the_stricter_of_the_two_results_applies() {
     let (allow, escalate) = (json!(true), json!({"decision": "escalate"}));
     let compute = |text: &str| json!({"decision": "compute", "compute": {"set": {"s": text}}});

@@ -30,8 +30,9 @@ pub const ERRORS_MAX: usize = 64;
 pub const ENTRYPOINT_BYTES_MAX: usize = 256;
 /// Units of work that all evaluations of one decision may spend.
 pub const BUDGET_DEFAULT: u64 = 10_000;
-/// The cross-check's own budget, as a multiple of the evaluation's. Its guards evaluate some operands again.
-pub(super) const CROSS_CHECK_BUDGETS: u64 = 2;
+/// The cross-check's own budget, as a multiple of the evaluation's. Its guards evaluate some operands again, and a loop over a
+/// rewritten `not` costs about 3.5 times as much.
+pub(super) const CROSS_CHECK_BUDGETS: u64 = 4;
 /// The largest budget that is used, whatever the caller says.
 pub const BUDGET_MAX: u64 = 1_000_000;
 /// One unit of work pays for this many nodes of a value that is built, compared or handed to a built-in.
