@@ -186,7 +186,7 @@ fn read_bundle(root: &Node, source: &[u8], files: &Files, d: &mut Diagnostics) -
         idle_in_baseline: idle_in_baseline(&fields),
     };
     index(&mut bundle, d);
-    bundle.undeclared = Undeclared::of(&bundle.contracts, &bundle.rules);
+    bundle.undeclared = Undeclared::of(&bundle.contracts, &bundle.rules, bundle.rego.as_ref());
     counted::check(&bundle, BUNDLE_COUNTED_BYTES_MAX, 0, d);
     Some(bundle)
 }

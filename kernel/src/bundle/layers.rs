@@ -210,22 +210,19 @@ impl CompiledBundle {
         if d.errors.is_empty() { Ok(()) } else { Err(d.errors) }
     }
 
-    /// The ids of this baseline's rules and contract rules that select tools by a class or action that a tenant can choose. Empty if
-    /// the baseline denies every tool that it does not declare. Conditions and Rego are not analysed.
+    /// The ids of this baseline's rules and contract rules that read a tool's declaration, which a tenant can choose, and `rego` if its
+    /// Rego policy does. Empty if the baseline denies every tool that it does not declare.
     pub fn rules_relying_on_tenants(&self) -> Vec<&str> {
-        let general = || self.rules.iter().filter(|rule| rule.tools.is_none() && !rule.shadow);
-        if general().take_while(|rule| rule.verdict == Verdict::Deny).any(Rule::is_catch_all) {
+        let general = self.rules.iter().filter(|rule| rule.tools.is_none() && !rule.shadow);
+        if general.take_while(|rule| rule.verdict == Verdict::Deny).any(Rule::is_catch_all) {
             return Vec::new();
         }
-        let rules = general().filter(|rule| rule.classes.is_some() || rule.actions.is_some());
-        let contracts = self.contracts.iter().filter(|contract| !contract.classes.is_empty() && !contract.shadow);
-        rules.map(|rule| &*rule.id).chain(contracts.map(|contract| &*contract.id)).collect()
+        self.undeclared.readers.iter().map(|reader| &*reader.id).collect()
     }
 
     /// Whether this baseline cannot evaluate a tool without the tenant's declaration of it.
     pub(crate) fn needs_declaration(&self, tool: &str) -> bool {
-        let reads = self.undeclared.reads_declaration || self.rego.as_ref().is_some_and(|rego| rego.reads_declaration);
-        reads && !self.tools.contains_key(tool)
+        self.undeclared.readers.iter().any(|reader| reader.restricts) && !self.tools.contains_key(tool)
     }
 
     /// What this bundle says as the operator's baseline about a call of a tool that the tenant's bundle does not declare. A tool that the

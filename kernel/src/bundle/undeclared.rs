@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::cel::Cel;
 use super::contract::Contract;
+use super::rego::RegoPolicy;
 use super::rules::Rule;
 use crate::verdict::Verdict;
 
@@ -14,8 +15,16 @@ use crate::verdict::Verdict;
 pub(super) struct Undeclared {
     pub(super) contracts: ByClass,
     pub(super) rules: ByClass,
-    /// Whether a tool without any declaration could avoid a restriction of theirs.
-    pub(super) reads_declaration: bool,
+    /// What reads the declaration of such a tool.
+    pub(super) readers: Vec<DeclarationReader>,
+}
+
+/// An enforced rule, contract rule or Rego policy that depends on a tool's declaration.
+#[derive(Debug)]
+pub(super) struct DeclarationReader {
+    pub(super) id: Arc<str>,
+    /// Whether a tool without any declaration could avoid a restriction through it.
+    pub(super) restricts: bool,
 }
 
 /// Positions of what is about a class, and of what is about any.
@@ -27,21 +36,27 @@ pub(super) struct ByClass {
 
 impl Undeclared {
     /// Sorts out the rules of a bundle.
-    pub(super) fn of(contracts: &[Contract], rules: &[Rule]) -> Undeclared {
+    pub(super) fn of(contracts: &[Contract], rules: &[Rule], rego: Option<&RegoPolicy>) -> Undeclared {
         let mut sorted = Undeclared::default();
-        for (position, contract) in (0u32..).zip(contracts) {
-            sorted.contracts.add(position, &contract.classes);
-            sorted.reads_declaration |= !contract.shadow && !contract.classes.is_empty();
-        }
         for (position, rule) in (0u32..).zip(rules).filter(|(_, rule)| rule.tools.is_none()) {
-            let restricts = rule.verdict != Verdict::Allow || !rule.obligations.is_empty();
-            let selects = restricts && (rule.classes.is_some() || rule.actions.is_some());
-            sorted.reads_declaration |=
-                !rule.shadow && (selects || rule.condition.as_ref().is_some_and(Cel::reads_declaration));
+            let in_condition = rule.condition.as_ref().is_some_and(Cel::reads_declaration);
+            if !rule.shadow && (in_condition || rule.classes.is_some() || rule.actions.is_some()) {
+                let restricts = in_condition || rule.verdict != Verdict::Allow || !rule.obligations.is_empty();
+                sorted.readers.push(DeclarationReader { id: rule.id.clone(), restricts });
+            }
             match &rule.classes {
                 Some(classes) => sorted.rules.add(position, classes),
                 None => sorted.rules.any.push(position),
             }
+        }
+        for (position, contract) in (0u32..).zip(contracts) {
+            sorted.contracts.add(position, &contract.classes);
+            if !contract.shadow && !contract.classes.is_empty() {
+                sorted.readers.push(DeclarationReader { id: contract.id.clone(), restricts: true });
+            }
+        }
+        if rego.is_some_and(|rego| rego.reads_declaration) {
+            sorted.readers.push(DeclarationReader { id: "rego".into(), restricts: true });
         }
         sorted
     }

@@ -106,7 +106,9 @@ fn rules_that_a_tenant_can_avoid_are_reported() {
     let rule =
         |selects: &str, decision: &str| format!("{{id: r, priority: 2, match: {{{selects}}}, decision: {decision}}}");
     let contract = "contract: [{id: k, class: c, hard: true, require: [{argument: n, op: '<=', value: 5}]}]";
+    let rego = r#"rego: {modules: [{file: p.rego, source: "package assent\ndecision := input.tool.class != 1"}]}"#;
     for (rules, sections, wanted) in [
+        (rule("", "deny, condition: \"category == 'read'\""), rego, "r rego"),
         (rule("toolClass: c", "deny"), "", "r"),
         (rule("action: a", "escalate"), contract, "r k"),
         (rule("tool: t, toolClass: c", "deny"), "", ""),

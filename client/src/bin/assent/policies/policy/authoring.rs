@@ -122,7 +122,7 @@ pub async fn activate(context: &Context, args: ActivateArgs) -> Result<(), CliEr
     let avoidable = bundle.rules_relying_on_tenants();
     if args.tenant == "-" && !avoidable.is_empty() {
         warn(&format!(
-            "warning: these rules select tools by class or action: {}. Unless the baseline declares a tool, a tenant can avoid them by \
+            "warning: these rules depend on a tool's declaration: {}. Unless the baseline declares a tool, a tenant can avoid them by \
              declaring the tool differently. Declare each tool that they must cover in the baseline",
             avoidable.join(", ")
         ));
