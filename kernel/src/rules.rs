@@ -196,6 +196,11 @@ impl Version {
         self.0 >= 13
     }
 
+    /// A memory value whose payload is erased can be forgotten. Before version 13 only an external one could.
+    pub(crate) const fn forgets_erased_values(self) -> bool {
+        self.0 >= 13
+    }
+
     /// The records of each kind that one step of an off-boarding removes. Other tenants' commands wait for a step, so from version 13 it is
     /// the smallest that removes all active bundles at once.
     pub(crate) const fn sweep_records(self) -> usize {

@@ -19,6 +19,7 @@ use crate::event::{Event, MemoryAccess, MemoryAsked, MemoryOp, MemoryValue, Payl
 use crate::limits::MEMORY_QUERY_MICROS;
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
+use crate::rules::Version;
 use crate::stamp::Purpose;
 use crate::state::keys::{MemoryEntry, MemoryKey, MemoryRecord};
 use crate::state::{Record, StateKey, StateRead};
@@ -261,6 +262,11 @@ fn forget<S: StateRead>(checks: &mut Checks<'_, '_, S>, key: &str) -> Result<(),
     // Nothing else removes the record of an external item, even if the item has expired or its payload is erased.
     let is_kept = || [checks.entry(key), checks.aside_entry(key)].iter().flatten().any(|entry| entry.external);
     if checks.honours_writes() && !checks.aside(key) && is_kept() {
+        return Ok(());
+    }
+    // An erased value still counts towards the tenant's quota.
+    let is_unexpired = || checks.entry(key).is_some_and(|entry| entry.expires > checks.ctx.now);
+    if Version::in_force(checks.ctx.state).forgets_erased_values() && is_unexpired() {
         return Ok(());
     }
     checks.live_entry(key).map(|_| ()).map_err(|code| checks.unless_aside(key, code))

@@ -1,5 +1,6 @@
 //! The memory firewall: access lists, expiry, taint, quarantine, external stores in two decisions, and what observing softens.
 
+use crate::call_lifecycle::upgrade;
 use crate::support::*;
 use assent_kernel::bundle::{Sensitivity, bundle_hash};
 use assent_kernel::command::{
@@ -355,7 +356,7 @@ fn retrieval_takes_two_decisions() {
 }
 
 #[test]
-fn an_erased_value_is_not_read_any_more() {
+fn an_erased_value_is_unreadable_and_can_be_forgotten() {
     let mut world = world(8);
     let written = ask(&mut world, me("agent-1"), kept(write("notes", "todo")));
     let found = ask(&mut world, me("agent-1"), read("notes", "todo"));
@@ -368,6 +369,13 @@ fn an_erased_value_is_not_read_any_more() {
     };
     world.must(admin("acme"), control(erase));
     assert_eq!(code(&mut world, "agent-1", read("notes", "todo")), MemoryUnknown);
+    let forget = || MemoryCommand::Forget { act: act("notes"), key: "todo".into() };
+    upgrade(&mut world, 12);
+    assert_eq!(code(&mut world, "agent-1", forget()), MemoryUnknown);
+    upgrade(&mut world, 13);
+    assert_eq!(code(&mut world, "agent-1", forget()), MemoryAllowed);
+    assert_eq!(code(&mut world, "agent-1", forget()), MemoryUnknown);
+    erasure::replays_without_erased(&world);
 }
 
 #[test]
