@@ -8,7 +8,7 @@ use core::cell::Cell;
 
 use super::limits::{CONDITION_STEPS_MAX, PATTERN_UNITS_PER_CALL_MAX};
 use super::path::Roots;
-use super::rego::limits::BUDGET_DEFAULT as REGO_UNITS_PER_CALL_MAX;
+use super::rego::limits::{BUDGET_DEFAULT as REGO_UNITS_PER_CALL_MAX, CROSS_CHECK_UNITS};
 
 /// The budgets of one decision, and the path roots that all its conditions share. The default is full and has no roots.
 #[derive(Debug)]
@@ -19,6 +19,8 @@ pub struct Work {
     pub(super) steps: Cell<u32>,
     /// Units that Rego may still take.
     rego: Cell<u64>,
+    /// Units that its cross-checks may still take.
+    pub(super) cross_check: Cell<u64>,
     rego_spent: Cell<u64>,
     pub(super) roots: Roots,
 }
@@ -29,6 +31,7 @@ impl Default for Work {
             pattern: Cell::new(Some(PATTERN_UNITS_PER_CALL_MAX)),
             steps: Cell::new(CONDITION_STEPS_MAX),
             rego: Cell::new(REGO_UNITS_PER_CALL_MAX),
+            cross_check: Cell::new(CROSS_CHECK_UNITS),
             rego_spent: Cell::new(0),
             roots: Roots::default(),
         }
@@ -68,9 +71,10 @@ impl Work {
         self.rego.get()
     }
 
-    /// Counts what an evaluation of Rego took. It may be somewhat more than there was. The cross-check counts only towards the tenant's rate.
+    /// Counts what an evaluation of Rego and its cross-check took. It may be somewhat more than there was.
     pub(super) fn spend_rego(&self, units: u64, cross_checked: u64) {
         self.rego.set(self.rego.get().saturating_sub(units));
+        self.cross_check.set(self.cross_check.get().saturating_sub(cross_checked));
         self.rego_spent.set(self.rego_spent.get().saturating_add(units).saturating_add(cross_checked));
     }
 

@@ -1,5 +1,6 @@
 //! A tenant's Rego takes no more of everybody's time than its rate: beyond it the policy does not run, and the call is denied.
 
+use crate::call_lifecycle::world_at;
 use crate::support::calls::{activate_baseline, ask, decide_for, denied, rates, world_under};
 use crate::support::{SECOND, World, admin, agent, call, tenant};
 use assent_kernel::bundle::rego::limits::BUDGET_DEFAULT;
@@ -65,6 +66,12 @@ fn a_tenant_over_its_rate_is_denied_until_the_bucket_fills_again() {
     world.clock += 3_600 * SECOND;
     let again = drain(&mut world);
     assert!(again.abs_diff(asked) <= 2, "{again} and {asked}");
+}
+
+#[test]
+fn from_version_13_the_bucket_must_also_cover_a_cross_check() {
+    let [before, after] = [12, 13].map(|version| drain(&mut world_at(version, DEAR)));
+    assert!((3..=6).contains(&(before - after)), "{before} and {after} calls");
 }
 
 #[test]

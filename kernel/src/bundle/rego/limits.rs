@@ -33,6 +33,8 @@ pub const BUDGET_DEFAULT: u64 = 10_000;
 /// The cross-check's own budget, as a multiple of the evaluation's. Its guards evaluate some operands again, and a loop over a
 /// rewritten `not` costs about 3.5 times as much.
 pub(super) const CROSS_CHECK_BUDGETS: u64 = 4;
+/// Units that all cross-checks of one decision may spend.
+pub(crate) const CROSS_CHECK_UNITS: u64 = BUDGET_DEFAULT * CROSS_CHECK_BUDGETS;
 /// The largest budget that is used, whatever the caller says.
 pub const BUDGET_MAX: u64 = 1_000_000;
 /// One unit of work pays for this many nodes of a value that is built, compared or handed to a built-in.

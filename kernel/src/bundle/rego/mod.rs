@@ -162,15 +162,20 @@ impl RegoPolicy {
 
     /// [`RegoPolicy::eval`], and how many units of `budget` it took. These may be somewhat more than the budget: a loop counts with all of its rounds.
     pub fn eval_counted(&self, input: &RegoInput<'_>, budget: u64) -> (RegoVote, u64) {
-        let (vote, spent, _) = self.eval_as(input, &NoFacts, budget);
+        let (vote, spent, _) = self.eval_as(input, &NoFacts, (budget, budget.saturating_mul(CROSS_CHECK_BUDGETS)));
         (vote, spent)
     }
 
     /// [`RegoPolicy::eval_counted`] with `input.identity` and `input.end_user`. Also returns the units of the cross-check.
-    fn eval_as(&self, input: &RegoInput<'_>, facts: &impl Facts, budget: u64) -> (RegoVote, u64, u64) {
+    fn eval_as(
+        &self,
+        input: &RegoInput<'_>,
+        facts: &impl Facts,
+        (budget, check_budget): (u64, u64),
+    ) -> (RegoVote, u64, u64) {
         let (end, fuel) = self.evaluate(&self.programs.primary, input, facts, budget);
         let (vote, spent) = (self.vote(&end), fuel.spent());
-        match self.cross_check((&vote, &fuel), input, facts, budget) {
+        match self.cross_check((&vote, &fuel), input, facts, check_budget) {
             Some((end, checked)) => (vote::stricter(vote, self.vote(&end)), spent, checked),
             None => (vote, spent, 0),
         }
@@ -188,7 +193,7 @@ impl RegoPolicy {
         let compiled = self.programs.cross_check.as_ref().filter(|_| can_differ && facts.has_strict_rego())?;
         Some(match compiled {
             Ok(executable) => {
-                let (end, fuel) = self.evaluate(executable, input, facts, budget.saturating_mul(CROSS_CHECK_BUDGETS));
+                let (end, fuel) = self.evaluate(executable, input, facts, budget);
                 (end, fuel.spent())
             }
             Err(error) => (run::End::Failed(error.to_string()), 0),
@@ -208,13 +213,14 @@ impl RegoPolicy {
     fn explain(&self, input: &RegoInput<'_>, facts: &impl Facts, budget: u64) -> Vec<String> {
         let (end, fuel) = self.evaluate(&self.programs.primary, input, facts, budget);
         let (vote, mut lines) = (self.vote(&end), self.describe(&end, budget));
+        let budget = budget.saturating_mul(CROSS_CHECK_BUDGETS);
         if let Some((end, _)) =
             self.cross_check((&vote, &fuel), input, facts, budget).filter(|(end, _)| self.vote(end) != vote)
         {
             lines.push(
                 "rego: the cross-check with OPA's semantics differs, and the stricter result applies:".to_owned(),
             );
-            lines.extend(self.describe(&end, budget.saturating_mul(CROSS_CHECK_BUDGETS)));
+            lines.extend(self.describe(&end, budget));
         }
         lines
     }

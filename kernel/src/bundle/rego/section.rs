@@ -144,7 +144,8 @@ impl CompiledBundle {
         if work.rego() == 0 {
             return RegoVote::BudgetExhausted;
         }
-        let (vote, spent, cross_checked) = with_input(call, facts, |input| policy.eval_as(input, facts, work.rego()));
+        let budgets = (work.rego(), work.cross_check.get());
+        let (vote, spent, cross_checked) = with_input(call, facts, |input| policy.eval_as(input, facts, budgets));
         work.spend_rego(spent, cross_checked);
         vote
     }

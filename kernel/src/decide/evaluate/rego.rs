@@ -4,11 +4,15 @@
 use assent_ledger::ids::TenantId;
 
 use super::layers::Layers;
-use crate::bundle::rego::limits::BUDGET_DEFAULT as UNITS_PER_CALL_MAX;
+use crate::bundle::rego::limits::{BUDGET_DEFAULT, CROSS_CHECK_UNITS};
 use crate::bundle::{CompiledBundle, Work};
 use crate::charge::{REGO_RATE, rego_rate_key};
 use crate::decide::context::Context;
+use crate::rules::Version;
 use crate::state::{Record, StateKey, StateRead};
+
+/// The bucket forgives an overdraft, so it must also cover a call's cross-check.
+const WITH_CROSS_CHECK: u64 = BUDGET_DEFAULT + CROSS_CHECK_UNITS;
 
 /// Lets no Rego run for a call of the tenant when its bucket does not hold what one decision may take. Less than that does not begin: a
 /// tenant that is over its rate would otherwise spend every unit that comes in on evaluations that end for want of units.
@@ -24,7 +28,8 @@ pub(super) fn admit<S: StateRead>(
     }
     let known = ctx.state.get(&StateKey::Rate(tenant.clone(), rego_rate_key()));
     let known = known.as_deref().and_then(|record| if let Record::Rate(rate) = record { Some(rate) } else { None });
-    if REGO_RATE.credit(known, ctx.now) < REGO_RATE.of_calls(UNITS_PER_CALL_MAX) {
+    let units = if Version::in_force(ctx.state).has_strict_rego() { WITH_CROSS_CHECK } else { BUDGET_DEFAULT };
+    if REGO_RATE.credit(known, ctx.now) < REGO_RATE.of_calls(units) {
         work.refuse_rego();
     }
 }
