@@ -37,12 +37,12 @@ const ORDERS = [
 ];
 
 /**
- * The used part of a limit, if both are known. A limit of 0 counts as 1, as in the metrics.
+ * The used part of a limit, if both are known. Any use fills a limit of 0, as in the metrics.
  * @param {Quota | undefined} quota
  */
 function share(quota) {
   if (!quota || quota.used === null || quota.limit === null) return null;
-  return quota.used / Math.max(quota.limit, 1);
+  return quota.limit === 0 ? Math.min(quota.used, 1) : quota.used / quota.limit;
 }
 
 /** @param {Quota[]} quotas */

@@ -89,7 +89,8 @@ fn highest_shares(view: &Generation, usages: &[(TenantId, TenantUsage)], now: Ti
         let limits = effective_limits(view, tenant);
         for quota in Quota::ALL {
             if let Some((used, limit)) = usage.used(quota, now).filter(|used| *used > 0).zip(limits.limit(quota)) {
-                shares.push(((tenant.clone(), Some(quota)), used as f64 / limit.max(1) as f64));
+                let share = if limit == 0 { 1.0 } else { used as f64 / limit as f64 };
+                shares.push(((tenant.clone(), Some(quota)), share));
             }
         }
     }

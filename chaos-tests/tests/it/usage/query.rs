@@ -61,6 +61,9 @@ async fn usage_is_shown_as_a_table_as_json_as_csv_and_as_metrics() {
     ] {
         assert!(metrics.contains(&line), "{line} is missing in {metrics}");
     }
+
+    done(assent(&real, &format!("tenant quota {TENANT} --credentials 0")).await);
+    assert_eq!(rows(&real, "tenant usage").await[1]["quotas"]["credentials"]["share"], 1.0);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

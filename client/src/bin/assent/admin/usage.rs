@@ -115,9 +115,10 @@ fn totals(days: &[DayUsage]) -> [u64; 3] {
     [sum(days, |day| day.calls), sum(days, |day| day.stored_bytes), refusals(days, None)]
 }
 
-/// The used part of a limit, rounded down to thousandths. A limit of 0 counts as 1, as in the metrics.
+/// The used part of a limit, rounded down to thousandths. Any use fills a limit of 0, as in the metrics.
 fn share(info: &QuotaInfo) -> Option<f64> {
-    let thousandths = u128::from(info.used?) * 1000 / u128::from(info.limit?.max(1));
+    let used = u128::from(info.used?) * 1000;
+    let thousandths = used.checked_div(info.limit?.into()).unwrap_or(used.min(1000));
     Some(thousandths as f64 / 1000.0)
 }
 
