@@ -197,7 +197,8 @@ async fn a_quota_holds_on_every_path_across_a_leader_change_and_a_restart() {
             for new in [call(6), started(call(7))] {
                 assert_exceeds(node.evaluate(&token, new).await, "stored_bytes_per_day (limit 0)");
             }
-            refusals += 2 + assert_lists_are_refused(&node).await;
+            assert_exceeds(node.evaluate(&token, started(recorded[1].clone())).await, "(ALREADY_REDEEMED)");
+            refusals += 3 + assert_lists_are_refused(&node).await;
             for call in &recorded {
                 let response = node.evaluate(&token, call.clone()).await.unwrap();
                 assert!(response.replayed && !response.receipt.is_empty());

@@ -9,6 +9,7 @@ use assent_kernel::command::{
 use assent_kernel::decide::{Decision, EffectiveLimits};
 use assent_kernel::event::{Event, EventBody, PayloadErased};
 use assent_kernel::machine::decide_guarded;
+use assent_kernel::reason::ReasonCode;
 use assent_kernel::state::keys::OutstandingRecord;
 use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_kernel::terms::quota::Quota;
@@ -183,6 +184,21 @@ pub(super) fn redeemed_call(state: &impl StateRead, command: &Command) -> Option
     let event = trial(state, command).into_iter().next()?;
     let EventBody::ToolRequest(redemption) = &event.body else { return None };
     (redemption.verdict == Verdict::Allow).then(|| key(("redeem", redemption.decision.0)))
+}
+
+/// Why a redemption, an outcome or a vote against a call would be denied even within the quotas.
+pub(super) fn denial_reason(state: &impl StateRead, command: &Command) -> Option<ReasonCode> {
+    match command.body {
+        CommandBody::Execution(_) => {}
+        CommandBody::Approval(_) | CommandBody::Signing(_) if only_ends(&command.body) => {}
+        _ => return None,
+    }
+    trial(state, command).iter().find_map(|event| match &event.body {
+        EventBody::ToolRequest(redemption) if redemption.verdict != Verdict::Allow => redemption.codes.first().copied(),
+        EventBody::ToolResponse(outcome) if outcome.verdict != Verdict::Allow => outcome.codes.first().copied(),
+        EventBody::HitlDecision(vote) if !vote.counted => vote.codes.first().copied(),
+        _ => None,
+    })
 }
 
 /// Whether a command only stops or removes something. A quota never hides the kernel's refusal of such a command.

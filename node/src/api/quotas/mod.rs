@@ -101,9 +101,24 @@ impl Api {
         }
         Err(match obstacle {
             _ if is_in_flight => ApiError::unknown("an earlier attempt of the request is still in flight"),
-            Obstacle::Quota(tenant, exceeded) => self.refuse(tenant, exceeded),
+            Obstacle::Quota(tenant, exceeded) => self.with_denial(self.refuse(tenant, exceeded), &commands),
             Obstacle::Disk(error) => error,
         })
+    }
+
+    /// Adds the denial that a refusal hides, so that a caller does not conclude that a redeemed call never started.
+    fn with_denial(&self, refusal: ApiError, commands: &[&Command]) -> ApiError {
+        let view = self.node.store().view();
+        let Some(code) = commands.last().and_then(|last| demand::denial_reason(view.as_ref(), last)) else {
+            return refusal;
+        };
+        let message = format!(
+            "{} ({}); this denial is not recorded, because {}",
+            code.description(),
+            code.name(),
+            refusal.message
+        );
+        super::errors::with_message(refusal, message)
     }
 
     /// Admits a policy once it is compiled. A short source can take much memory, so the quota on sources also bounds that.
@@ -231,6 +246,6 @@ impl Api {
             }
             _ => "",
         };
-        ApiError::quota_exceeded(&format!("the tenant {cause} {quota} (limit {limit}){remedy}"), retry_after)
+        ApiError::quota_exceeded(&format!("the tenant {tenant} {cause} {quota} (limit {limit}){remedy}"), retry_after)
     }
 }
