@@ -235,7 +235,7 @@ fn why_not_counted(action: Action, codes: &[&str]) -> &'static str {
     match codes.first().copied().unwrap_or_default() {
         "APPROVAL_EXPIRED" => "The request has expired. The agent must repeat the call.",
         "APPROVAL_VOID" => {
-            "The request no longer counts, because of a kill switch or a change to the policy, the run or the agent."
+            "The request no longer counts, because of a kill switch, an erasure or a change to the policy, the run or the agent."
         }
         "APPROVAL_CONSUMED" if action == Action::Deny => {
             "Not withdrawn: the call has started, or its approval cannot be withdrawn any more."

@@ -167,6 +167,8 @@ fn deserialize<T: DeserializeOwned>(text: &str) -> Result<Vec<T>, Invalid> {
         let is_policy =
             ["tools:", "rules:", "preset:"].iter().any(|key| text.lines().any(|line| line.starts_with(key)));
         let hint = if is_policy { "\nnote: this looks like a policy; keep policies in a subdirectory" } else { "" };
+        // The parser's advice is for programmers.
+        let error = error.to_string().replace(", set DuplicateKeyPolicy in Options if acceptable", "");
         Invalid::Syntax(format!("{error}{hint}{}", paste_hint(text)))
     })
 }

@@ -66,7 +66,7 @@ pub enum Invalid {
     Syntax(String),
     #[error("origin has no value; set one, or remove the key")]
     BlankOrigin,
-    #[error("{0} has no value; set one, write [] or {{}} for none, or remove the key")]
+    #[error("{0} has no value; set one, write [] or {{}} for an empty list or map, or remove the key")]
     Blank(String),
     #[error("the files declare no tenant")]
     NoTenant,

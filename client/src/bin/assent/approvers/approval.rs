@@ -175,7 +175,7 @@ fn explained(answer: &mut v1::RulingResponse, action: Action, is_signed: bool) -
     let (is_void, is_approved) = (has("APPROVAL_VOID"), has("APPROVED") && answer.verdict() == v1::Verdict::Allow);
     let successor = answer.details.iter().find(|detail| detail.name == "successor");
     let command = successor.map(|successor| format!("`assent approval resolve {} approve{flag}`", successor.value));
-    let void = "This approval no longer counts, because the policy, or the status of the run, the agent or a modifying approver, has changed since the call began to wait.";
+    let void = "This approval no longer counts, because the policy, or the status of the run, the agent or a modifying approver, has changed since the call began to wait, or a payload of the call was erased.";
     match command {
         Some(command) if is_void => Some(format!("{void} The call now waits for a new approval: {command}")),
         Some(command) => Some(format!("The call now waits for a new approval: {command}")),
