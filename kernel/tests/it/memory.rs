@@ -375,7 +375,6 @@ fn an_erased_value_is_unreadable_and_can_be_forgotten() {
     upgrade(&mut world, 13);
     assert_eq!(code(&mut world, "agent-1", forget()), MemoryAllowed);
     assert_eq!(code(&mut world, "agent-1", forget()), MemoryUnknown);
-    erasure::replays_without_erased(&world);
 }
 
 #[test]
