@@ -36,6 +36,8 @@ pub(super) struct Bucket {
     /// Tokens times the rate's period, which makes refilling exact.
     taken: u128,
     refilled: Time,
+    /// The rate's amount at that time.
+    amount: u64,
     /// The tokens taken in each recent second.
     recent: BTreeMap<u64, u64>,
 }
@@ -71,10 +73,26 @@ impl Bucket {
 
     fn refill(&mut self, rate: Rate, now: Time) {
         let elapsed = now.0.saturating_sub(self.refilled.0);
-        self.taken = self.taken.saturating_sub(u128::from(rate.amount) * u128::from(elapsed));
+        // The time of a rate's change is unknown, and a lower rate must not charge earlier requests again.
+        let amount = std::mem::replace(&mut self.amount, rate.amount).max(rate.amount);
+        self.taken = self.taken.saturating_sub(u128::from(amount) * u128::from(elapsed));
         // Concurrent requests arrive slightly out of order. A larger step back is the clock's, and must not stop the refill.
         if self.refilled.0.saturating_sub(now.0) > SECOND_MICROS || now > self.refilled {
             self.refilled = now;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lower_rate_applies_only_to_later_requests() {
+        let (mut bucket, low, later) = (Bucket::default(), Rate::per_second(1_000), Time(5 * SECOND_MICROS));
+        bucket.take(Rate::per_second(1_000_000), 100_000, Time(0));
+        assert_eq!(bucket.wait(low, later), None);
+        bucket.take(low, 3_999, later);
+        assert_eq!(bucket.wait(low, Time(6 * SECOND_MICROS)), Some(Duration::from_secs(2)));
     }
 }

@@ -102,7 +102,7 @@ impl Api {
         Err(match obstacle {
             _ if is_in_flight => ApiError::unknown("an earlier attempt of the request is still in flight"),
             Obstacle::Quota(tenant, exceeded) => self.with_denial(self.refuse(tenant, exceeded), &commands),
-            Obstacle::Disk(error) => error,
+            Obstacle::Disk(error) => self.with_denial(error, &commands),
         })
     }
 
@@ -113,7 +113,7 @@ impl Api {
             return refusal;
         };
         let message = format!(
-            "{} ({}); this denial is not recorded, because {}",
+            "{} ({}); this attempt is not recorded, because {}",
             code.description(),
             code.name(),
             refusal.message
