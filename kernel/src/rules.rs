@@ -191,6 +191,12 @@ impl Version {
         self.0 >= 13
     }
 
+    /// A call pays for the evaluations that it discards, checks a capability once for all leases, case-folds no large class, and
+    /// validates its schema in bounded steps. Before version 13 a small command could take seconds.
+    pub(crate) const fn bounds_command_cost(self) -> bool {
+        self.0 >= 13
+    }
+
     /// Rego fails on unsupported arguments, and is cross-checked with OPA's semantics. Before version 13 an argument could disable a deny rule.
     pub(crate) const fn has_strict_rego(self) -> bool {
         self.0 >= 13

@@ -14,7 +14,8 @@ pub(super) struct Allowed {
     whole: Vec<i64>,
     /// The other numbers.
     numbers: BTreeSet<Number>,
-    /// The canonical bytes of what is neither.
+    has_null: bool,
+    /// The canonical bytes of all other values.
     others: BTreeSet<Vec<u8>>,
 }
 
@@ -33,6 +34,7 @@ impl Allowed {
                         allowed.numbers.insert(number.clone());
                     }
                 },
+                Value::Null => allowed.has_null = true,
                 other => {
                     allowed.others.insert(other.canonical_bytes());
                 }
@@ -55,6 +57,7 @@ impl Allowed {
                 Some(whole) => self.whole.binary_search(&whole).is_ok(),
                 None => !self.numbers.is_empty() && self.numbers.contains(number),
             },
+            Value::Null => self.has_null,
             other => !self.others.is_empty() && self.others.contains(&other.canonical_bytes()),
         }
     }

@@ -95,7 +95,7 @@ impl Rate {
 impl Charged {
     fn concerns(&self, tool: &Tool) -> bool {
         self.classes.as_ref().is_none_or(|classes| classes.contains(&tool.class))
-            && self.actions.as_ref().is_none_or(|actions| tool.actions.iter().any(|action| actions.contains(action)))
+            && self.actions.as_ref().is_none_or(|actions| tool.has_action_in(actions))
             && self.tools.as_ref().is_none_or(|tools| tools.iter().any(|(_, name)| *name == tool.name))
     }
 

@@ -1,6 +1,6 @@
 //! Principals and their capabilities. One capability must cover the whole call; nothing is granted by default.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::condition::Scratch;
@@ -88,6 +88,8 @@ struct Capability {
     class: Arc<str>,
     /// `None` is every action.
     actions: Option<Vec<Arc<str>>>,
+    /// The listed actions as a set.
+    action_set: BTreeSet<Arc<str>>,
     constraints: Constraints,
     /// What a lease of it may give at most; `None` when the capability stands without one.
     lease: Option<LeaseTerms>,
@@ -132,6 +134,10 @@ impl<'a> CapabilityView<'a> {
     /// The actions; `None` is every action.
     pub fn actions(&self) -> Option<impl Iterator<Item = &'a str>> {
         self.capability.actions.as_ref().map(|actions| actions.iter().map(|action| &**action))
+    }
+
+    pub(crate) fn has_action(&self, action: &str) -> bool {
+        self.capability.actions.is_none() || self.capability.action_set.contains(action)
     }
 
     /// The constraints on arguments.
@@ -281,12 +287,13 @@ impl Capability {
         let constraints = fields.get("constraints").map(|node| Constraints::read(node, false, patterns, d));
         let lease = read_lease(&fields, d);
         let constraints = constraints.unwrap_or_default();
-        Some(Capability { class: class?, actions: actions?, constraints, lease: lease?, at: node.at })
+        let actions = actions?;
+        let action_set = actions.iter().flatten().cloned().collect();
+        Some(Capability { class: class?, actions, action_set, constraints, lease: lease?, at: node.at })
     }
 
     fn covers_tool(&self, tool: &Tool) -> bool {
-        let covered = |action: &Arc<str>| self.actions.as_ref().is_none_or(|actions| actions.contains(action));
-        self.class == tool.class && tool.actions.iter().all(covered)
+        self.class == tool.class && (self.actions.is_none() || tool.action_set.is_subset(&self.action_set))
     }
 }
 

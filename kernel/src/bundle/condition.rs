@@ -135,18 +135,28 @@ impl Condition {
     }
 }
 
-/// What one evaluation keeps for itself: hosts and paths that were read, since many rules ask about the same arguments, and what it may
+/// What one evaluation keeps for itself: hosts, paths and commands that were read, since many rules ask about the same arguments, and what it may
 /// still spend. Values are told apart by where they are; nothing depends on the order of places.
-pub(super) struct Scratch<'a> {
+pub(crate) struct Scratch<'a> {
     hosts: RefCell<BTreeMap<usize, Option<Host<'a>>>>,
     paths: RefCell<BTreeMap<usize, Option<Rc<Path<'a>>>>>,
-    pub(super) work: &'a Work,
+    programs: RefCell<BTreeMap<usize, Option<&'a str>>>,
+    pub(crate) work: &'a Work,
 }
 
 impl<'a> Scratch<'a> {
     /// Nothing read yet.
-    pub(super) const fn new(work: &'a Work) -> Scratch<'a> {
-        Scratch { hosts: RefCell::new(BTreeMap::new()), paths: RefCell::new(BTreeMap::new()), work }
+    pub(crate) const fn new(work: &'a Work) -> Scratch<'a> {
+        Scratch {
+            hosts: RefCell::new(BTreeMap::new()),
+            paths: RefCell::new(BTreeMap::new()),
+            programs: RefCell::new(BTreeMap::new()),
+            work,
+        }
+    }
+
+    pub(super) fn program(&self, command: &'a Value) -> Option<&'a str> {
+        *self.programs.borrow_mut().entry(core::ptr::from_ref(command).addr()).or_insert_with(|| command_word(command))
     }
 
     fn host(&self, value: &'a Value) -> Option<Host<'a>> {
@@ -157,6 +167,21 @@ impl<'a> Scratch<'a> {
     fn path(&self, value: &'a Value) -> Option<Rc<Path<'a>>> {
         let read = || value.as_str().and_then(|text| Path::parse(text, &self.work.roots)).map(Rc::new);
         self.paths.borrow_mut().entry(core::ptr::from_ref(value).addr()).or_insert_with(read).clone()
+    }
+}
+
+/// The program a command runs: its first element, or its first word when a shell could not find a second program in it.
+pub(super) fn command_word(command: &Value) -> Option<&str> {
+    match command {
+        Value::Array(elements) => elements.first()?.as_str(),
+        Value::String(text) => {
+            let chains = |c: char| matches!(c, ';' | '|' | '&' | '`' | '<' | '>') || (c.is_control() && c != '\t');
+            if text.contains(chains) || text.contains("$(") {
+                return None;
+            }
+            text.split_ascii_whitespace().next()
+        }
+        _ => None,
     }
 }
 

@@ -70,7 +70,7 @@ impl Constraints {
         match parse_object(json).map(|object| meaning.arguments(&object).into_owned()) {
             Ok(object) => {
                 let paid_for = work.pattern_units() / LEASE_PATTERN_UNITS;
-                let mut patterns = Patterns::few(paid_for.min(LEASE_PATTERNS_MAX));
+                let mut patterns = Patterns::few(paid_for.min(LEASE_PATTERNS_MAX), work.is_strict);
                 let constraints = Constraints::read(&node(&Value::Object(object), at), true, &mut patterns, &mut d);
                 let units = patterns.tried().saturating_mul(LEASE_PATTERN_UNITS);
                 // One pattern more than was paid for was not compiled: nothing that follows is either.
@@ -190,7 +190,7 @@ impl Constraint {
         match self {
             Constraint::On(name, condition) => condition.check(args.get(name), memo) == Check::Holds,
             Constraint::Commands(commands) => {
-                args.get("command").and_then(command_word).is_some_and(|word| listed(commands, word))
+                args.get("command").and_then(|command| memo.program(command)).is_some_and(|word| listed(commands, word))
             }
             Constraint::Databases(databases) => {
                 args.get("database").and_then(Value::as_str).is_some_and(|database| listed(databases, database))
@@ -204,24 +204,10 @@ impl Constraint {
     }
 }
 
-/// The program a command runs: its first element, or its first word when a shell could not find a second program in it.
-fn command_word(command: &Value) -> Option<&str> {
-    match command {
-        Value::Array(elements) => elements.first()?.as_str(),
-        Value::String(text) => {
-            let chains = |c: char| matches!(c, ';' | '|' | '&' | '`' | '<' | '>') || (c.is_control() && c != '\t');
-            if text.contains(chains) || text.contains("$(") {
-                return None;
-            }
-            text.split_ascii_whitespace().next()
-        }
-        _ => None,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::bundle::condition::command_word;
 
     #[test]
     fn what_is_not_paid_for_is_not_compiled_and_what_is_wrong_is_no_matter_of_payment() {

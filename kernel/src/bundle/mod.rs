@@ -69,6 +69,7 @@ pub use capability::{CapabilityView, LeaseTerms};
 pub(crate) use compile::check_depth;
 pub use compile::{check, compile, compile_as, compile_named, compile_sharing};
 pub use compiled::CompiledBundle;
+pub(crate) use condition::Scratch;
 pub use constraint::Constraints;
 pub(crate) use detail::DeniedCall;
 pub use detail::{detail, detail_in_context};

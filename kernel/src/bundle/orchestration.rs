@@ -87,7 +87,7 @@ impl Ask {
     /// Of a tool with several actions nobody knows which one a call performs: one that is named is enough.
     fn concerns(&self, tool: &Tool) -> bool {
         self.classes.as_ref().is_none_or(|classes| classes.contains(&tool.class))
-            && self.actions.as_ref().is_none_or(|actions| tool.actions.iter().any(|action| actions.contains(action)))
+            && self.actions.as_ref().is_none_or(|actions| tool.has_action_in(actions))
             && self.tools.as_ref().is_none_or(|tools| tools.iter().any(|(_, name)| *name == tool.name))
     }
 }

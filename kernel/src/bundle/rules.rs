@@ -86,11 +86,10 @@ impl Rule {
     /// Whether the rule can match calls of this tool at all. Of a tool with several actions nobody knows which one a call
     /// performs, so a deny rule matches when it names one of them and any other rule only when it names all.
     pub(super) fn concerns(&self, tool: &Tool) -> bool {
-        let listed = |action: &Arc<str>| self.actions.as_ref().is_none_or(|actions| actions.contains(action));
-        let actions = match self.verdict {
-            Verdict::Deny | Verdict::Escalate => tool.actions.iter().any(listed),
-            Verdict::Compute | Verdict::Allow => tool.actions.iter().all(listed),
-        };
+        let actions = self.actions.as_ref().is_none_or(|listed| match self.verdict {
+            Verdict::Deny | Verdict::Escalate => tool.has_action_in(listed),
+            Verdict::Compute | Verdict::Allow => tool.has_all_actions_in(listed),
+        });
         actions
             && self.classes.as_ref().is_none_or(|classes| classes.contains(&tool.class))
             && self.tools.as_ref().is_none_or(|tools| tools.iter().any(|(_, name)| *name == tool.name))

@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use super::capability::Principals;
 use super::compiled::CompiledBundle;
+use super::condition::Scratch;
 use super::constraint::Constraints;
 use super::contract::Contract;
 use super::layers::RuntimeRules;
@@ -205,12 +206,18 @@ impl CompiledBundle {
     }
 
     /// [`CompiledBundle::meets`] for a call that also has no case variant of a name in the lease's constraints.
-    pub(crate) fn meets_as_spelled(&self, constraints: &[u8], (tool, args): (&Tool, &Object), work: &Work) -> bool {
+    /// `args` are [`CompiledBundle::compared`].
+    pub(crate) fn meets_as_spelled<'a>(
+        &self,
+        constraints: &[u8],
+        (tool, args): (&Tool, &'a Object),
+        memo: &Scratch<'a>,
+    ) -> bool {
+        let work = memo.work;
         let Ok(constraints) = Constraints::read_json_as(constraints, self.meaning, work) else { return false };
         let mut builder = SpellingsBuilder::new();
         constraints.add_spellings(&mut builder);
-        let args = self.compared(args);
-        constraints.hold(&args, work)
-            && Search::of_lease(&[&builder.finish(), &tool.spellings, &self.spellings], tool, work).run(&args).is_ok()
+        constraints.hold_within(args, memo)
+            && Search::of_lease(&[&builder.finish(), &tool.spellings, &self.spellings], tool, work).run(args).is_ok()
     }
 }

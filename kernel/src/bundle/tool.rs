@@ -1,5 +1,6 @@
 //! Tools of a bundle: what they are, and whether a call's arguments fit their declared inputs.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use assent_ledger::hash::{Hash, sha256};
@@ -42,6 +43,8 @@ pub struct Tool {
     pub(super) name: Arc<str>,
     pub(super) class: Arc<str>,
     pub(super) actions: Vec<Arc<str>>,
+    /// The same as a set, so that comparing them with a list is not quadratic.
+    pub(crate) action_set: BTreeSet<Arc<str>>,
     category: Option<&'static str>,
     risk_tier: Option<&'static str>,
     accepts: Accepts,
@@ -86,6 +89,19 @@ impl Tool {
     /// The tool's actions, in the order written.
     pub fn actions(&self) -> impl Iterator<Item = &str> {
         self.actions.iter().map(|action| &**action)
+    }
+
+    /// Whether one of its actions is listed.
+    pub(super) fn has_action_in(&self, listed: &[Arc<str>]) -> bool {
+        listed.iter().any(|action| self.action_set.contains(action))
+    }
+
+    /// Whether all of its actions are listed.
+    pub(super) fn has_all_actions_in(&self, listed: &[Arc<str>]) -> bool {
+        match self.action_set.len() {
+            1 => self.has_action_in(listed),
+            all => listed.iter().filter_map(|action| self.action_set.get(action)).collect::<BTreeSet<_>>().len() == all,
+        }
     }
 
     /// The declared category: `read`, `reversible_write`, `irreversible_write` or `external_effect`.
@@ -142,7 +158,7 @@ impl Tool {
     /// Whether a call sends something out: as declared, else class `http` with post, put, patch or delete, or category
     /// `external_effect`.
     pub fn is_egress(&self) -> bool {
-        let sends = || &*self.class == "http" && self.actions().any(|action| EGRESS_ACTIONS.contains(&action));
+        let sends = || &*self.class == "http" && EGRESS_ACTIONS.iter().any(|action| self.action_set.contains(*action));
         self.egress.unwrap_or_else(|| self.category == Some("external_effect") || sends())
     }
 
@@ -205,6 +221,7 @@ impl Tool {
             name: name.into(),
             class: "".into(),
             actions: vec!["".into()],
+            action_set: ["".into()].into(),
             category: None,
             risk_tier: None,
             accepts: Accepts::Inputs(Inputs::default()),
@@ -250,7 +267,7 @@ impl Tool {
         }
         let tool_name = fields.required("name", d).and_then(|node| name(node, "a tool's name", d));
         let class = fields.required("class", d).and_then(|node| name(node, "a tool's class", d));
-        let actions = match fields.any(&["action", "actions"], d) {
+        let actions: Vec<Arc<str>> = match fields.any(&["action", "actions"], d) {
             Some(node) => names(node, "action", ACTIONS_MAX, d).into_iter().map(|(_, action)| action).collect(),
             None => {
                 fields.missing("action", d);
@@ -266,6 +283,7 @@ impl Tool {
             meaning: d.meaning,
             name: tool_name?,
             class: class?,
+            action_set: actions.iter().cloned().collect(),
             actions,
             category,
             risk_tier,

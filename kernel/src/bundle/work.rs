@@ -9,6 +9,7 @@ use core::cell::Cell;
 use super::limits::{CONDITION_STEPS_MAX, PATTERN_UNITS_PER_CALL_MAX};
 use super::path::Roots;
 use super::rego::limits::{BUDGET_DEFAULT as REGO_UNITS_PER_CALL_MAX, CROSS_CHECK_UNITS};
+use crate::rules::Version;
 
 /// The budgets of one decision, and the path roots that all its conditions share. The default is full and has no roots.
 #[derive(Debug)]
@@ -23,6 +24,8 @@ pub struct Work {
     pub(super) cross_check: Cell<u64>,
     rego_spent: Cell<u64>,
     pub(super) roots: Roots,
+    /// Whether schemas and a lease's patterns have the limits of kernel version 13, as they do by default.
+    pub(super) is_strict: bool,
 }
 
 impl Default for Work {
@@ -34,6 +37,7 @@ impl Default for Work {
             cross_check: Cell::new(CROSS_CHECK_UNITS),
             rego_spent: Cell::new(0),
             roots: Roots::default(),
+            is_strict: true,
         }
     }
 }
@@ -42,6 +46,11 @@ impl Work {
     /// Full budgets for a call whose relative paths are resolved against these [roots](crate::command::CallContext::path_roots).
     pub fn with_path_roots<'a>(roots: impl IntoIterator<Item = &'a str>) -> Work {
         Work { roots: Roots::new(roots), ..Work::default() }
+    }
+
+    /// The same budgets with the limits of a kernel version.
+    pub(crate) fn under(self, version: Version) -> Work {
+        Work { is_strict: version.bounds_command_cost(), ..self }
     }
 
     /// Pays for looking for a pattern. Once something could not be paid for, nothing can.

@@ -24,6 +24,7 @@ use crate::event::{
 use crate::limits::LEASES_PER_SUBJECT_MAX;
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
+use crate::rules::Version;
 use crate::stamp::Purpose;
 use crate::state::keys::{ALL_ACTIONS, LeaseIndexRecord, LeaseRecord, RunMode, RunRecord, SubjectStateRecord};
 use crate::state::{Record, StateKey, StateRead};
@@ -191,7 +192,8 @@ fn allowed_to_ask<S: StateRead>(
         _ => return Err(ReasonCode::NoActiveBundle),
     };
     let bundle = ctx.state.bundle(&hash).ok_or(ReasonCode::PolicyError)?;
-    if !terms.constraints.is_empty() && Constraints::read_json(&terms.constraints, &Work::default()).is_err() {
+    let work = Work::default().under(Version::in_force(ctx.state));
+    if !terms.constraints.is_empty() && Constraints::read_json(&terms.constraints, &work).is_err() {
         return Err(ReasonCode::ArgumentsInvalid);
     }
     if asker.run.taint.is_untrusted() && is_risky(&bundle, terms) {
@@ -202,17 +204,15 @@ fn allowed_to_ask<S: StateRead>(
 
 /// Whether a capability of the bundle is about the class, and all actions that are asked for; `*` asks for those it has.
 fn names(view: &CapabilityView<'_>, terms: &GrantTerms) -> bool {
-    let named = |actions: &[&str], action: &str| action == ALL_ACTIONS || actions.contains(&action);
-    let listed = |actions: &[&str]| terms.actions.iter().all(|action| named(actions, action));
-    view.class() == terms.class && view.actions().is_none_or(|actions| listed(&actions.collect::<Vec<_>>()))
+    view.class() == terms.class && terms.actions.iter().all(|action| action == ALL_ACTIONS || view.has_action(action))
 }
 
 /// Whether what is asked for would do for a call that strangers' instructions must not get hold of.
 fn is_risky(bundle: &CompiledBundle, terms: &GrantTerms) -> bool {
     let every = terms.actions.iter().any(|action| action == ALL_ACTIONS);
-    let mut concerned = bundle.tools().filter(|tool| {
-        tool.class() == terms.class && (every || tool.actions().all(|name| terms.actions.iter().any(|a| a == name)))
-    });
+    let asked = terms.actions.iter().map(|action| action.as_str().into()).collect();
+    let mut concerned =
+        bundle.tools().filter(|tool| tool.class() == terms.class && (every || tool.action_set.is_subset(&asked)));
     concerned.any(|tool| cover::is_risky(bundle, tool))
 }
 

@@ -263,10 +263,15 @@ impl Number {
 
     /// Whether it is a whole number of times `other`. What has no common digits within 38 is none.
     pub fn is_multiple_of(&self, other: &Number) -> bool {
+        self.checked_is_multiple_of(other) == Some(true)
+    }
+
+    /// The same, but `None` in that case.
+    pub(crate) fn checked_is_multiple_of(&self, other: &Number) -> Option<bool> {
         let (own, others) = (self.parts(), other.parts());
         let shared = own.exponent.min(others.exponent);
         let both = own.coefficient_at(shared).zip(others.coefficient_at(shared));
-        both.is_some_and(|(own, others)| own.checked_rem(others) == Some(0))
+        both.map(|(own, others)| own.checked_rem(others) == Some(0))
     }
 
     /// Whether it is a whole number, however it was written.

@@ -52,7 +52,7 @@ impl What<'_> {
     fn has_one_of(&self, asked: &[Arc<str>]) -> bool {
         let named = |action: &str| asked.iter().any(|name| **name == *action);
         match self {
-            What::Call(tool) => tool.actions().any(named),
+            What::Call(tool) => tool.has_action_in(asked),
             What::Request { actions, .. } => actions.iter().any(|action| action == ALL_ACTIONS || named(action)),
             What::Memory { action, .. } => named(action),
         }

@@ -72,8 +72,8 @@ impl Patterns {
 
     /// Patterns of something that is compiled for one decision: few, and without tables, which take longer to build than one text
     /// takes to be looked through.
-    pub(super) fn few(most: usize) -> Patterns {
-        Patterns { tables_left: 0, size: PatternSize::ONCE, most, ..Patterns::of(Meaning::First) }
+    pub(super) fn few(most: usize, is_strict: bool) -> Patterns {
+        Patterns { tables_left: 0, size: PatternSize::once(is_strict), most, ..Patterns::of(Meaning::First) }
     }
 
     /// How many different ones were compiled, in vain or not.

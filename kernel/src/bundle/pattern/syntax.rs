@@ -47,22 +47,31 @@ pub(in crate::bundle) struct PatternSize {
     pub(in crate::bundle) classes: u64,
     /// Characters of classes within brackets, where case is ignored.
     pub(in crate::bundle) characters: u64,
+    /// Whether that limit covers every class and every way to ignore case.
+    is_strict: bool,
 }
 
 impl PatternSize {
     /// Of a bundle's patterns.
     pub(in crate::bundle) const OFFERED: PatternSize =
-        PatternSize { bytes: PATTERN_AUTOMATON_BYTES_MAX, classes: 512, characters: 1 << 21 };
-    /// Of what is compiled while a call is decided.
-    pub(in crate::bundle) const ONCE: PatternSize =
-        PatternSize { bytes: PATTERN_ONCE_BYTES_MAX, classes: 8, characters: 1 << 12 };
+        PatternSize { bytes: PATTERN_AUTOMATON_BYTES_MAX, classes: 512, characters: 1 << 21, is_strict: false };
+
+    /// Of what is compiled while a call is decided. It is strict from kernel version 13 on.
+    pub(in crate::bundle) const fn once(is_strict: bool) -> PatternSize {
+        PatternSize { bytes: PATTERN_ONCE_BYTES_MAX, classes: 8, characters: 1 << 12, is_strict }
+    }
 }
 
 /// Parses a pattern of such a size at most.
 pub(super) fn automaton(source: &str, size: PatternSize) -> Result<NFA, PatternError> {
     let tree = ParserBuilder::new().nest_limit(NEST_MAX).build().parse(source).map_err(|error| syntax(&error))?;
     let Ok(width) = ast::visit(&tree, Width::default());
-    if width.classes > size.classes || (ignores_case(source) && width.characters > size.characters) {
+    let folds_too_much = if size.is_strict {
+        width.ignores_case && (width.has_uncounted_class || width.characters > size.characters)
+    } else {
+        ignores_case(source) && width.characters > size.characters
+    };
+    if width.classes > size.classes || folds_too_much {
         return Err(PatternError::TooWide);
     }
     let parsed = translate(source, &tree)?;

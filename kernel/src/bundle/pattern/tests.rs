@@ -143,17 +143,17 @@ fn tables_are_bounded_over_a_bundle_and_what_comes_after_them_still_matches() {
 
 #[test]
 fn what_is_no_pattern_says_why() {
-    let error = |source: &str| Pattern::compile(source, PatternSize::ONCE, 0).unwrap_err();
+    let error = |source: &str| Pattern::compile(source, PatternSize::once(false), 0).unwrap_err();
     assert!(matches!(error("("), PatternError::Syntax(_)));
     assert!(error("(?=a)").to_string().contains("look-around"));
     assert_eq!(error(r"\w{900}"), PatternError::TooLarge(PATTERN_ONCE_BYTES_MAX));
-    let mut few = Patterns::few(1);
+    let mut few = Patterns::few(1, true);
     assert!(few.compile_text("a").is_ok() && few.compile_text("a").is_ok() && few.compile_text("b").is_err());
     assert_eq!(few.tried(), 1);
-    let mut none = Patterns::few(0);
+    let mut none = Patterns::few(0, true);
     assert!(none.compile_text("a").is_err());
     assert_eq!(none.tried(), 0);
-    let mut two = Patterns::few(2);
+    let mut two = Patterns::few(2, true);
     assert_eq!(
         two.compile_text("a").unwrap().table_bytes(),
         None,
@@ -178,7 +178,7 @@ fn what_takes_long_to_read_is_refused_before_it_is_read() {
     );
     assert_eq!(offered(r"(?i)[\w.+-]+@[\w-]+\.[\w.-]+"), Ok(()), "what people write");
     assert_eq!(offered(&r"[ -\u{1e943}&&a]".repeat(30)), Ok(()), "nothing is folded where case matters");
-    let once = |source: &str| Pattern::compile(source, PatternSize::ONCE, 0).map(|_| ());
+    let once = |source: &str| Pattern::compile(source, PatternSize::once(false), 0).map(|_| ());
     assert_eq!(once(&r"\d".repeat(9)), Err(PatternError::TooWide));
     assert_eq!(once(r"(?i)[\w-]"), Err(PatternError::TooWide));
     assert_eq!(once(r"(?i)[a-z0-9_-]+\d{2}"), Ok(()));

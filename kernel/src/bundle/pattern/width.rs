@@ -1,7 +1,7 @@
 //! What it costs to read a pattern, before it is read: classes are built range by range, and where case is ignored each of their characters
 //! is looked up.
 
-use regex_syntax::ast::{Ast, ClassSetItem, Visitor};
+use regex_syntax::ast::{Ast, ClassSetItem, Flag, Visitor};
 
 /// What a pattern's classes take.
 #[derive(Debug, Default)]
@@ -10,6 +10,10 @@ pub(super) struct Width {
     pub(super) classes: u64,
     /// Characters of all classes within brackets, each as often as it is folded when case is ignored: once for every bracket around it.
     pub(super) characters: u64,
+    /// Whether it has a class that is folded but not counted in `characters`: `\p` outside brackets, or a negated ASCII class.
+    pub(super) has_uncounted_class: bool,
+    /// Whether any part sets the flag `i`, also where `(?x)` hides that from a search of the text.
+    pub(super) ignores_case: bool,
     depth: u64,
 }
 
@@ -36,6 +40,13 @@ impl Visitor for Width {
         if matches!(ast, Ast::ClassPerl(_) | Ast::ClassUnicode(_)) {
             self.classes = self.classes.saturating_add(1);
         }
+        self.has_uncounted_class |= matches!(ast, Ast::ClassUnicode(_));
+        let flags = match ast {
+            Ast::Flags(set) => Some(&set.flags),
+            Ast::Group(group) => group.flags(),
+            _ => None,
+        };
+        self.ignores_case |= flags.and_then(|flags| flags.flag_state(Flag::CaseInsensitive)) == Some(true);
         Ok(())
     }
 
@@ -49,7 +60,10 @@ impl Visitor for Width {
                 self.classes = self.classes.saturating_add(1);
                 self.add(NAMED_CHARACTERS);
             }
-            ClassSetItem::Ascii(_) => self.add(128),
+            ClassSetItem::Ascii(class) => {
+                self.has_uncounted_class |= class.negated;
+                self.add(128);
+            }
             ClassSetItem::Literal(_) => self.add(1),
             ClassSetItem::Bracketed(inner) => {
                 self.add(if inner.negated { ALL_CHARACTERS } else { 0 });

@@ -47,14 +47,20 @@ impl Written {
         if source.len() > PATTERN_BYTES_MAX {
             return Some(format!("the pattern has more than {PATTERN_BYTES_MAX} bytes"));
         }
-        Pattern::compile(&dialect(source, self.is_re2), PatternSize::ONCE, 0).err().map(|error| error.to_string())
+        Pattern::compile(&dialect(source, self.is_re2), PatternSize::once(true), 0).err().map(|error| error.to_string())
     }
 
     /// Whether there is a match in the text, or why the pattern is invalid. Undefined when one of the two is no text, as in OPA.
     ///
     /// # Errors
     /// The budget is spent, or the pattern is too large to be compiled here.
-    pub(super) fn matches(&self, pattern: &Rego, text: &Rego, fuel: &mut Fuel) -> Result<Match, Exhausted> {
+    pub(super) fn matches(
+        &self,
+        pattern: &Rego,
+        text: &Rego,
+        is_strict: bool,
+        fuel: &mut Fuel,
+    ) -> Result<Match, Exhausted> {
         let (Rego::String(source), Rego::String(text)) = (pattern, text) else { return Ok(Ok(Rego::Undefined)) };
         if let Some(known) = self.patterns.get(source.as_ref()) {
             return find(known, text, fuel).map(Ok);
@@ -63,7 +69,7 @@ impl Written {
             return Err(Exhausted);
         }
         fuel.compile_pattern(source)?;
-        match Pattern::compile(&dialect(source, self.is_re2), PatternSize::ONCE, 0) {
+        match Pattern::compile(&dialect(source, self.is_re2), PatternSize::once(is_strict), 0) {
             Ok(pattern) => find(&pattern, text, fuel).map(Ok),
             Err(PatternError::Syntax(cause)) => Ok(Err(cause)),
             Err(PatternError::TooLarge(_) | PatternError::TooWide) => Err(Exhausted),

@@ -49,7 +49,7 @@ pub(super) fn run(policy: &RegoPolicy, executable: &Executable, input: Rego, is_
                 }
                 fuel.stopped(&executable.stops, *pc);
                 let answer = if executable.stops.is_match(*pc) {
-                    policy.programs.patterns.matches(identifier, argument, fuel)
+                    policy.programs.patterns.matches(identifier, argument, is_strict, fuel)
                 } else if executable.stops.is_glob(*pc) {
                     super::glob::matches(argument, fuel)
                 } else if let Some(pattern) = executable.stops.pattern(*pc) {

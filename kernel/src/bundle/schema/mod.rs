@@ -1,13 +1,13 @@
 //! `schema` of a tool: JSON Schema (2020-12) as tools write it. What annotates is passed over; what could take any amount of work is counted.
 
 mod bounds;
+mod meter;
 mod nulls;
 mod place;
 mod read;
 mod spellings;
 mod way;
 
-use core::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::allowed::Allowed;
@@ -16,14 +16,11 @@ use super::inputs::ArgumentError;
 use super::pattern::Pattern;
 use super::work::Work;
 use crate::value::{Number, Object, Value};
+use meter::Meter;
 use way::Way;
 
 /// Most elements of an array whose elements must differ: each is written out to be compared with the others.
 const UNIQUE_ITEMS_MAX: u64 = 1_024;
-/// Units of one look at a value that other schemas look at, too.
-const LOOK_UNITS: usize = 2;
-/// Bytes of a text that are counted in the time of a unit.
-const BYTES_PER_UNIT: usize = 16;
 /// How deep subschemas may lead into each other while arguments are checked. Those of ordinary tools stay far below.
 const DEPTH_MAX: u32 = 256;
 
@@ -98,33 +95,14 @@ enum Bound {
 /// One check of a call's arguments.
 struct Checking<'a> {
     definitions: &'a [Subschema],
-    work: &'a Work,
-    depth: Cell<u32>,
-    /// How many schemas around the present one share their value with others.
-    shared: Cell<u32>,
+    meter: Meter<'a>,
 }
 
 impl Checking<'_> {
-    /// Whether one more subschema can be looked at. The first look at each value is free: there are no more of these than inputs are long.
-    fn begin(&self, schema: &Subschema, value: &Value) -> bool {
-        self.depth.set(self.depth.get().saturating_add(1));
-        // Beyond the depth nothing is paid for any more, so that the call is denied.
-        let is_too_deep = self.depth.get() > DEPTH_MAX;
-        let units = if is_too_deep { usize::MAX } else { schema.units(value) };
-        (self.shared.get() == 0 && !is_too_deep) || self.work.spend_pattern(units)
-    }
-
-    fn end(&self) {
-        self.depth.set(self.depth.get().saturating_sub(1));
-    }
-
     /// Checks a value by a schema that another one refers to. Schemas that refer to several others multiply the work, so that each check is
     /// paid for.
     fn fits(&self, schema: &Subschema, value: &Value, at: Way<'_>) -> Result<(), ArgumentError> {
-        self.shared.set(self.shared.get().saturating_add(1));
-        let outcome = schema.check_value(value, at, self);
-        self.shared.set(self.shared.get().saturating_sub(1));
-        outcome
+        self.meter.shared(|| schema.check_value(value, at, self))
     }
 }
 
@@ -161,15 +139,16 @@ impl Schema {
 
     /// Checks the arguments of a call; the first misfit in order of names is the error.
     pub(super) fn check(&self, args: &Object, work: &Work) -> Result<(), ArgumentError> {
-        let checking = Checking { definitions: &self.definitions, work, depth: Cell::new(0), shared: Cell::new(0) };
+        let checking = Checking { definitions: &self.definitions, meter: Meter::new(work) };
         match &self.root.more {
-            None => self.root.check_members(args, Way::Root, &checking),
-            Some(_) => {
-                self.root.check_value(&Value::Object(args.clone()), Way::Root, &checking)?;
-                // What could not be looked through did not fit, which `not` took for a yes.
-                if work.is_exhausted() { Err(ArgumentError::Form { argument: String::new() }) } else { Ok(()) }
-            }
+            None => self.root.check_members(args, Way::Root, &checking)?,
+            Some(_) => self.root.check_value(&Value::Object(args.clone()), Way::Root, &checking)?,
         }
+        // What could not be looked through did not fit, which `not` took for a yes.
+        if work.is_exhausted() && (work.is_strict || self.root.more.is_some()) {
+            return Err(ArgumentError::Form { argument: String::new() });
+        }
+        Ok(())
     }
 
     /// The schema's declaration, for the tool's hash.
@@ -192,25 +171,17 @@ struct ArgumentDeclaration {
 
 impl Subschema {
     fn check_value(&self, value: &Value, at: Way<'_>, checking: &Checking<'_>) -> Result<(), ArgumentError> {
-        let outcome = if checking.begin(self, value) {
+        if checking.meter.is_stopped() {
+            return Err(ArgumentError::Form { argument: String::new() });
+        }
+        let outcome = if checking.meter.begin(self, value) {
             self.check_own(value, at, checking)
                 .and_then(|()| self.more.as_ref().map_or(Ok(()), |more| more.check(value, at, checking)))
         } else {
             Err(ArgumentError::Form { argument: at.text() })
         };
-        checking.end();
+        checking.meter.end(outcome.is_err().then_some(at));
         outcome
-    }
-
-    /// What one look at a value costs besides its members, which are looked at themselves.
-    fn units(&self, value: &Value) -> usize {
-        let more = self.more.as_ref().map_or(0, |more| more.dependent.len().saturating_add(more.with.len()));
-        let size = match value {
-            Value::String(text) => text.len() / BYTES_PER_UNIT,
-            Value::Array(_) | Value::Object(_) if self.allowed.is_some() => value.weight(),
-            _ => 0,
-        };
-        [self.required.len(), more, size].into_iter().fold(LOOK_UNITS, usize::saturating_add)
     }
 
     fn check_own(&self, value: &Value, at: Way<'_>, checking: &Checking<'_>) -> Result<(), ArgumentError> {
@@ -226,17 +197,16 @@ impl Subschema {
             Value::Number(number) if !self.bounds.iter().all(|(bound, limit)| bound.holds(number, limit)) => {
                 Err(ArgumentError::Range { argument: argument() })
             }
-            Value::String(text) => self.check_text(text, at, checking.work),
+            Value::String(text) => self.check_text(text, at, &checking.meter),
             Value::Array(elements) => self.check_elements(elements, at, checking),
             Value::Object(members) => self.check_members(members, at, checking),
             _ => Ok(()),
         }
     }
 
-    fn check_text(&self, text: &str, at: Way<'_>, work: &Work) -> Result<(), ArgumentError> {
+    fn check_text(&self, text: &str, at: Way<'_>, meter: &Meter<'_>) -> Result<(), ArgumentError> {
         check_length(text.chars().count(), self.lengths, at)?;
-        let fits = |pattern: &Pattern| pattern.finds(text, work).unwrap_or(false);
-        if self.pattern.as_ref().is_some_and(|pattern| !fits(pattern)) {
+        if self.pattern.as_ref().is_some_and(|pattern| !meter.holds(pattern.finds(text, meter.work))) {
             return Err(ArgumentError::Pattern { argument: at.text() });
         }
         Ok(())
@@ -245,10 +215,10 @@ impl Subschema {
     fn check_elements(&self, elements: &[Value], at: Way<'_>, checking: &Checking<'_>) -> Result<(), ArgumentError> {
         check_length(elements.len(), self.counts, at)?;
         if self.unique {
-            check_length(elements.len(), (0, Some(UNIQUE_ITEMS_MAX)), at)?;
+            check_length(elements.len(), (0, Some(UNIQUE_ITEMS_MAX)), at).inspect_err(|_| checking.meter.give_up())?;
             // Each is written out: elements within elements that must differ again as often as they are deep.
             let weight = elements.iter().map(Value::weight).fold(0, usize::saturating_add);
-            if !checking.work.spend_pattern(weight) {
+            if !checking.meter.work.spend_pattern(weight) {
                 return Err(ArgumentError::Repeated { argument: at.text() });
             }
             let mut seen = BTreeSet::new();
@@ -327,21 +297,24 @@ impl More {
         if !self.any.is_empty() {
             first_fit(&self.any, value, at, checking)?;
         }
+        let matches = |schema| checking.meter.negated(|| checking.fits(schema, value, at).is_ok());
         if !self.one.is_empty() {
-            let (fitting, rest) = first_fit(&self.one, value, at, checking)?;
-            if self.one.iter().skip(fitting).take(rest).any(|schema| checking.fits(schema, value, at).is_ok()) {
+            let (fitting, rest) = checking.meter.negated(|| first_fit(&self.one, value, at, checking))?;
+            if self.one.iter().skip(fitting).take(rest).any(matches) {
                 return misfit();
             }
         }
-        if self.not.as_ref().is_some_and(|schema| checking.fits(schema, value, at).is_ok()) {
+        if self.not.as_ref().is_some_and(matches) {
             return misfit();
         }
         if let Some([condition, then, otherwise]) = &self.condition {
-            let next = if checking.fits(condition, value, at).is_ok() { then } else { otherwise };
+            let next = if matches(condition) { then } else { otherwise };
             checking.fits(next, value, at)?;
         }
         match value {
-            Value::Number(number) if !self.multiples.iter().all(|of| number.is_multiple_of(of)) => {
+            Value::Number(number)
+                if !self.multiples.iter().all(|of| checking.meter.holds(number.checked_is_multiple_of(of))) =>
+            {
                 Err(ArgumentError::Range { argument: at.text() })
             }
             Value::Array(elements) => self.check_contained(elements, at, checking),
@@ -357,7 +330,8 @@ impl More {
     fn check_contained(&self, elements: &[Value], at: Way<'_>, checking: &Checking<'_>) -> Result<(), ArgumentError> {
         let Some((schema, lengths)) = &self.contains else { return Ok(()) };
         let fits = |element: &&Value| checking.fits(schema, element, at).is_ok();
-        check_length(elements.iter().filter(fits).count(), *lengths, at)
+        let count = || elements.iter().filter(fits).count();
+        check_length(if lengths.1.is_some() { checking.meter.negated(count) } else { count() }, *lengths, at)
     }
 
     fn check_names(&self, members: &Object, at: Way<'_>, checking: &Checking<'_>) -> Result<(), ArgumentError> {
@@ -383,9 +357,13 @@ impl More {
     ) -> Result<bool, ArgumentError> {
         let mut matches = false;
         for (pattern, schema) in &self.patterned {
-            if pattern.finds(name, checking.work).unwrap_or(false) {
+            let found = pattern.finds(name, checking.meter.work);
+            if checking.meter.holds(found) {
                 matches = true;
                 schema.check_value(value, at, checking)?;
+            } else if found.is_none() && checking.meter.work.is_strict {
+                // A name that is too long to be matched must not escape its schema.
+                return Err(ArgumentError::Form { argument: at.text() });
             }
         }
         Ok(matches)

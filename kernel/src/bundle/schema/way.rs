@@ -11,11 +11,15 @@ pub(super) enum Way<'a> {
 impl Way<'_> {
     /// The argument's name, then steps after slashes.
     pub(super) fn text(self) -> String {
-        let (above, step) = match self {
+        let (mut path, step) = match self {
             Way::Root => return String::new(),
             Way::Member(above, name) => (above.text(), name.to_owned()),
             Way::Element(above, index) => (above.text(), index.to_string()),
         };
-        if above.is_empty() { step } else { format!("{above}/{step}") }
+        if !path.is_empty() {
+            path.push('/');
+        }
+        path.push_str(&step);
+        path
     }
 }

@@ -9,6 +9,7 @@ use super::consent::{Consent, grant_deadline, is_enough, is_stopped, is_stopped_
 use super::policy_change::{Requirement, is_older, kept_modification, requirement};
 use super::signatures::{self, VoteProof};
 use super::{approval, conditions, eligibility, stricter};
+use crate::bundle::Work;
 use crate::bundle::{ApprovalNeed, CompiledBundle};
 use crate::command::{ApprovalAction, ApprovalCommand, Caller, Role, VerifiedIdentity};
 use crate::decide::call::CallRequest;
@@ -306,7 +307,8 @@ fn arguments<S: StateRead>(
     let bundle = answer.bundle(ctx).ok_or(ReasonCode::NoActiveBundle)?;
     let tool = bundle.tool(&call.evaluate.tool).ok_or(ReasonCode::UnknownTool)?;
     let without = tool.without_nulls(&args).filter(|_| Rules::of(version_in_force(ctx.state)).null_is_absent);
-    tool.check_arguments(without.as_ref().unwrap_or(&args)).map_err(|_| ReasonCode::ArgumentsInvalid)?;
+    let work = Work::default().under(Version::in_force(ctx.state));
+    tool.check_arguments_within(without.as_ref().unwrap_or(&args), &work).map_err(|_| ReasonCode::ArgumentsInvalid)?;
     let fields = &answer.known.fields;
     if !fields.is_empty() {
         let before = parse_object(&call.evaluate.inputs).map_err(|_| ReasonCode::InputsNotJson)?;

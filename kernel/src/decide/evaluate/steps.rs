@@ -44,7 +44,7 @@ pub(super) fn steps<S: StateRead>(
     judged.schema = Some(tool.schema_hash());
     judged.only_reads = tool.category() == Some("read");
     let rules = Rules::of(version_in_force(ctx.state));
-    let work = &Work::with_path_roots(asked.evaluate.context.path_roots());
+    let work = &Work::with_path_roots(asked.evaluate.context.path_roots()).under(Version::in_force(ctx.state));
     let args = called::arguments((&bundle, tool), (asked.evaluate, asked.arguments), rules, work)?;
     let layers = Layers::of(ctx, asked)?;
     layers.note(&mut judged.effects);

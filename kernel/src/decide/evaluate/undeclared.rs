@@ -21,7 +21,7 @@ pub(super) fn observe<S: StateRead>(
     bundle: &CompiledBundle,
     judged: &mut Judgement,
 ) -> Result<(), ReasonCode> {
-    let work = &Work::with_path_roots(asked.evaluate.context.path_roots());
+    let work = &Work::with_path_roots(asked.evaluate.context.path_roots()).under(Version::in_force(ctx.state));
     let args = called::json(asked.evaluate)?;
     let layers = Layers::of_baseline(ctx, asked)?;
     layers.note(&mut judged.effects);

@@ -2,13 +2,13 @@
 
 use assent_ledger::ids::{TenantId, Time};
 
-use crate::bundle::{Call, CompiledBundle, Tool, Work};
+use crate::bundle::{Call, CompiledBundle, Scratch, Tool, Work};
 use crate::decide::context::Context;
 use crate::decide::control::killed;
 use crate::decide::subjects::of_subject;
 use crate::limits::CHAIN_MAX;
 use crate::reason::ReasonCode;
-use crate::rules::{Rules, version_in_force};
+use crate::rules::{Rules, Version, version_in_force};
 use crate::state::keys::RestoredRecord;
 use crate::state::keys::{LeaseConstraints, LeaseIndexRecord, LeaseRecord};
 use crate::state::{Record, StateKey, StateRead};
@@ -77,9 +77,11 @@ pub(in crate::decide) fn cover<S: StateRead>(
         _ => &[],
     };
     let mut lacking = if delegated { ReasonCode::DelegationInvalid } else { ReasonCode::LeaseRequired };
+    let args = bundle.compared(call.args);
+    let mut check = LeaseCheck { bundle, call, args: &args, memo: Scratch::new(work), origin_needs_lease: None };
     for id in ids {
         let Some(known) = lease(ctx, call.tenant, id).filter(|known| is_about(known, call)) else { continue };
-        match links(ctx, call.tenant, &known).and_then(|links| admits(ctx, bundle, call, (&known, &links), work)) {
+        match links(ctx, call.tenant, &known).and_then(|links| check.admits(ctx, &known, &links)) {
             // What could not have been granted now is not used now either.
             Ok(_) if call.tainted && is_risky(bundle, call.tool) => lacking = ReasonCode::LeaseTainted,
             Ok(leased) => {
@@ -103,7 +105,7 @@ fn is_about(lease: &LeaseRecord, call: &Covered<'_>) -> bool {
     lease.chain == call.chain
         && lease.environment == call.environment
         && lease.run_id.as_deref().is_none_or(|run| run == call.run_id)
-        && lease.covers(call.tool.class(), call.tool.actions())
+        && lease.covers(call.tool.class(), &call.tool.action_set)
 }
 
 /// The lease and all that it was passed on from, each alive, with everybody in between free to act. The first is the lease itself.
@@ -138,44 +140,52 @@ pub(super) fn links<S: StateRead>(
     Ok(links)
 }
 
-/// Whether the arguments satisfy every link, and the origin's capability covers the call now. Answers whether a lease was granted at
-/// the origin: only then it stands in where the bundle asks for one.
-fn admits<S: StateRead>(
-    ctx: &Context<'_, S>,
-    bundle: &CompiledBundle,
-    call: &Covered<'_>,
-    (lease, links): (&LeaseRecord, &[LeaseRecord]),
-    work: &Work,
-) -> Result<bool, ReasonCode> {
-    let granted = links.last().is_some_and(|root| root.chain.is_empty());
-    for link in links {
-        if !link.covers(call.tool.class(), call.tool.actions())
-            || !satisfied(ctx, bundle, (&link.constraints, call), work)
-        {
-            return Err(ReasonCode::CapabilityConstraint);
-        }
-    }
-    let of_origin = Call { subject: lease.authority(), tool: call.tool, args: call.args };
-    let needs = bundle.covering(&of_origin, work)?.lease();
-    if needs.is_some() && !granted {
-        return Err(ReasonCode::LeaseRequired);
-    }
-    Ok(granted)
+/// The work that all leases of one call share.
+struct LeaseCheck<'a> {
+    bundle: &'a CompiledBundle,
+    call: &'a Covered<'a>,
+    /// The arguments as the bundle compares them.
+    args: &'a Object,
+    memo: Scratch<'a>,
+    /// The leases have the call's chain, and so the same origin.
+    origin_needs_lease: Option<Result<bool, ReasonCode>>,
 }
 
-fn satisfied<S: StateRead>(
-    ctx: &Context<'_, S>,
-    bundle: &CompiledBundle,
-    (constraints, call): (&LeaseConstraints, &Covered<'_>),
-    work: &Work,
-) -> bool {
-    match constraints {
-        LeaseConstraints::None => true,
-        LeaseConstraints::Json(json) if Rules::of(version_in_force(ctx.state)).case_variants_are_denied => {
-            bundle.meets_as_spelled(json, (call.tool, call.args), work)
+impl LeaseCheck<'_> {
+    /// Whether the arguments satisfy every link, and the origin's capability covers the call now. Answers whether a lease was granted at
+    /// the origin: only then it stands in where the bundle asks for one.
+    fn admits<S: StateRead>(
+        &mut self,
+        ctx: &Context<'_, S>,
+        lease: &LeaseRecord,
+        links: &[LeaseRecord],
+    ) -> Result<bool, ReasonCode> {
+        let Covered { tool, args, .. } = *self.call;
+        let granted = links.last().is_some_and(|root| root.chain.is_empty());
+        if !links.iter().all(|link| link.covers(tool.class(), &tool.action_set) && self.meets(ctx, &link.constraints)) {
+            return Err(ReasonCode::CapabilityConstraint);
         }
-        LeaseConstraints::Json(json) => bundle.meets(json, call.args, work),
-        LeaseConstraints::Unknown => false,
+        let needs_lease = self.origin_needs_lease.unwrap_or_else(|| {
+            let of_origin = Call { subject: lease.authority(), tool, args };
+            self.bundle.covering(&of_origin, self.memo.work).map(|view| view.lease().is_some())
+        });
+        // Earlier versions pay for the capability's patterns again with each lease.
+        self.origin_needs_lease = Version::in_force(ctx.state).bounds_command_cost().then_some(needs_lease);
+        if needs_lease? && !granted {
+            return Err(ReasonCode::LeaseRequired);
+        }
+        Ok(granted)
+    }
+
+    fn meets<S: StateRead>(&self, ctx: &Context<'_, S>, constraints: &LeaseConstraints) -> bool {
+        match constraints {
+            LeaseConstraints::None => true,
+            LeaseConstraints::Json(json) if Rules::of(version_in_force(ctx.state)).case_variants_are_denied => {
+                self.bundle.meets_as_spelled(json, (self.call.tool, self.args), &self.memo)
+            }
+            LeaseConstraints::Json(json) => self.bundle.meets(json, self.call.args, self.memo.work),
+            LeaseConstraints::Unknown => false,
+        }
     }
 }
 
