@@ -62,7 +62,7 @@ fn has_lifecycle(state: &impl StateRead) -> bool {
     Version::in_force(state).has_call_lifecycle()
 }
 
-fn change_details(
+pub(super) fn change_details(
     state: &mut impl StateWrite,
     tenant: &TenantId,
     id: &str,

@@ -3,9 +3,9 @@
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 
-use super::standing;
-use crate::rules::{Rules, version_in_force};
-use crate::state::keys::{PendingCall, PendingIdentityRecord, PendingPayloadRecord};
+use super::{approvals, standing};
+use crate::rules::{Rules, Version, version_in_force};
+use crate::state::keys::{ApprovalDetailsRecord, PendingCall, PendingIdentityRecord, PendingPayloadRecord};
 use crate::state::{Record, StateKey, StateWrite};
 use crate::terms::issuer::VerifiedIdentity;
 
@@ -23,6 +23,12 @@ pub(super) fn set(state: &mut impl StateWrite, tenant: &TenantId, id: &str, call
     }
     if call.is_none() {
         set_identity(state, tenant, id, None);
+    }
+    if Version::in_force(state).bounds_command_cost() {
+        let digest = call.as_ref().and_then(standing::unbound_digest);
+        if ApprovalDetailsRecord::of(state, tenant, id).call != digest {
+            approvals::change_details(state, tenant, id, |details| details.call = digest);
+        }
     }
     match call {
         Some(call) => state.put(key, Record::PendingCall(call)),

@@ -186,7 +186,7 @@ pub(super) fn remove_call(state: &mut impl StateWrite, tenant: &TenantId, id: &s
 
 /// Gives the call's end user the approval's id as an alias, and returns the key that follows from it.
 fn add_end_user(state: &mut impl StateWrite, tenant: &TenantId, id: &str, call: &PendingCall) -> Option<Hash> {
-    let (end_user, digest) = (call.evaluate.context.end_user()?, unbound_digest(call)?);
+    let (end_user, digest) = (call.evaluate.context.end_user()?, stored_digest(state, tenant, id, call)?);
     let mut known = end_users(state, tenant, &digest);
     known.aliases.push((end_user.to_owned(), id.to_owned()));
     state.put(StateKey::EndUsers(tenant.clone(), digest), Record::EndUsers(known));
@@ -195,7 +195,7 @@ fn add_end_user(state: &mut impl StateWrite, tenant: &TenantId, id: &str, call: 
 
 /// Removes the end user's alias and the approval's refusal, unless another approval of the same call and user needs them.
 fn remove_end_user(state: &mut impl StateWrite, tenant: &TenantId, id: &str, call: &PendingCall) -> Option<()> {
-    let (end_user, digest) = (call.evaluate.context.end_user()?, unbound_digest(call)?);
+    let (end_user, digest) = (call.evaluate.context.end_user()?, stored_digest(state, tenant, id, call)?);
     let bound = for_end_user(state, tenant, &digest, end_user)?;
     let refusal = StateKey::RefusedCall(tenant.clone(), bound);
     if matches!(state.get(&refusal).as_deref(), Some(Record::RefusedCall(known)) if known.approval == id) {
@@ -232,7 +232,8 @@ pub(crate) fn of_approval(
 
 /// The digest under which an approval and its refusal are stored.
 fn digest_of(state: &impl StateRead, tenant: &TenantId, id: &str, call: &PendingCall) -> Option<Hash> {
-    let digest = unbound_digest(call).filter(|_| Rules::of(version_in_force(state)).approvals_stand)?;
+    let digest =
+        stored_digest(state, tenant, id, call).filter(|_| Rules::of(version_in_force(state)).approvals_stand)?;
     match ApprovalDetailsRecord::of(state, tenant, id).binding {
         Some(Binding::EndUser) => for_end_user(state, tenant, &digest, call.evaluate.context.end_user()?),
         Some(Binding::Run) => Some(in_run(&digest, call.evaluate.run_id.as_deref()?)),
@@ -240,6 +241,11 @@ fn digest_of(state: &impl StateRead, tenant: &TenantId, id: &str, call: &Pending
     }
 }
 
-fn unbound_digest(call: &PendingCall) -> Option<Hash> {
+/// The same without the binding. Only a call that is not stored yet, or was stored before kernel version 13, is parsed.
+fn stored_digest(state: &impl StateRead, tenant: &TenantId, id: &str, call: &PendingCall) -> Option<Hash> {
+    ApprovalDetailsRecord::of(state, tenant, id).call.or_else(|| unbound_digest(call))
+}
+
+pub(super) fn unbound_digest(call: &PendingCall) -> Option<Hash> {
     digest_of_approved(call.evaluate.subject.as_deref()?, &call.evaluate)
 }

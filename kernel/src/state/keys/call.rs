@@ -53,6 +53,8 @@ record! {
         pub question: Option<Seq>,
         /// Position of the answer to that question.
         pub answer: Option<Seq>,
+        /// The digest of its call, while that is stored. One tick can end hundreds of approvals, and must not parse their calls.
+        pub call: Option<Hash>,
     }
 
     /// The end users who have an approval or a refusal of one call. It keeps their names, and digests of them, out of the state's keys.

@@ -54,6 +54,7 @@ pub fn records() -> Vec<(StateKey, Record)> {
     let mut details = ApprovalDetailsRecord::default();
     (details.binding, details.is_grant, details.question, details.answer) =
         (Some(Binding::Run), true, Some(Seq(12)), Some(Seq(13)));
+    details.call = Some(hash(14));
     let (mut users, mut suspended) = (EndUsersRecord::default(), SuspendedCallsRecord::default());
     users.aliases.push(("end-user".into(), "alias".into()));
     suspended.calls.push(([12; 16], Seq(13)));
