@@ -132,7 +132,7 @@ pub(crate) fn prepare_checked(state: &impl StateRead, command: &Command) -> Resu
     let tenant = &command.caller.tenant;
     Ok(match row {
         None => Novelty::New,
-        Some(row) if approvals::starts(&Context { state, command, now }, &row) => Novelty::Start,
+        Some(row) if approvals::starts(&Context::new(state, command, now), &row) => Novelty::Start,
         Some(row) => {
             Novelty::Repeat(Box::new(approvals::current(state, tenant, with_conditions(state, tenant, row), now)))
         }
@@ -150,7 +150,7 @@ pub(crate) fn decide_read(
     command: &Command,
     arguments: Option<&Object>,
 ) -> Result<Decision, Refusal> {
-    let ctx = Context { state, command, now: now(state, command) };
+    let ctx = Context::new(state, command, now(state, command));
     let events = match &command.body {
         CommandBody::Genesis(genesis) => genesis::create(&ctx, genesis),
         CommandBody::CreateTenant(new) => tenants::create(&ctx, new),

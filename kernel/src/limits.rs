@@ -152,6 +152,8 @@ pub const SUSPENSION_MICROS: u64 = 24 * 3_600 * 1_000_000;
 pub const SUSPENSIONS_MAX: u32 = 64;
 /// Most suspended calls of one run.
 pub const SUSPENDED_CALLS_MAX: usize = 1_024;
+/// Most identical suspended calls that one request checks against a newer policy.
+pub const RESUME_TRIALS_MAX: usize = 4;
 /// Most people that one approval needs or hears.
 pub const APPROVERS_MAX: usize = 16;
 /// Most roles that one approval asks for, and most arguments that it leaves open.

@@ -32,10 +32,11 @@ pub use restore::RestoreError;
 
 use crate::command::{Batch, Command};
 use crate::decide::{self, Decision};
-use crate::event::Event;
+use crate::event::{Event, EventBody};
 use crate::limits::FIRST_VERSION;
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
+use crate::rules::Version;
 use crate::state::StateRead;
 use decider::{BatchDecider, Chain};
 
@@ -149,20 +150,28 @@ pub fn decide_guarded(state: &impl StateRead, command: &Command) -> Result<Decis
     if let Some(row) = decide::prepare(state, command)? {
         return Ok(Decision::Repeat(Box::new(row)));
     }
-    guard(command, || decide::decide_new(state, command))
+    guard(state, command, || decide::decide_new(state, command))
 }
 
 /// The state cannot be left half-changed by an unwinding decision: decisions only read it. A call whose decision does not fit an entry
 /// is denied too: otherwise nothing would say that it was made.
 pub(crate) fn guard(
+    state: &impl StateRead,
     command: &Command,
     decide: impl FnOnce() -> Result<Decision, Refusal>,
 ) -> Result<Decision, Refusal> {
-    let fault = |code| decide::fault(command, code).map(|event| Decision::Events(vec![event]));
+    let alone = |event| Decision::Events(vec![event]);
     match catch_unwind(AssertUnwindSafe(decide)) {
-        Err(_) => fault(ReasonCode::KernelFault).ok_or(Refusal::KernelFault),
+        Err(_) => decide::fault(command, ReasonCode::KernelFault).map(alone).ok_or(Refusal::KernelFault),
         Ok(Ok(Decision::Events(events))) if !events.iter().all(Event::fits) => {
-            fault(ReasonCode::PolicyError).ok_or(Refusal::LeafTooLarge)
+            let mut denial = decide::fault(command, ReasonCode::PolicyError).ok_or(Refusal::LeafTooLarge)?;
+            if let EventBody::Decision(recorded) = &mut denial.body
+                && let Some(EventBody::Decision(discarded)) = events.last().map(|event| &event.body)
+                && Version::in_force(state).bounds_command_cost()
+            {
+                recorded.effects.rego_units = recorded.effects.rego_units.max(discarded.effects.rego_units);
+            }
+            Ok(alone(denial))
         }
         Ok(decision) => decision,
     }

@@ -148,7 +148,7 @@ struct Redecided {
 
 fn again<P: Payloads>(step: &Step<'_, P>, root: usize, command: &Command) -> Redecided {
     let state = Shown::new(step.state, step.window.get(root));
-    let [one, two] = SEEDS.map(|seed| decided(&state, command, seed));
+    let [one, two] = SEEDS.map(|seed| decided(&state, command, seed).map(|made| with_known_cost(step, root, made)));
     match (one, two) {
         (Ok(Decision::Events(one)), Ok(Decision::Events(two))) => compare_events(step, root, command, &one, &two),
         (Ok(Decision::Seal(intent)), Ok(_)) => {
@@ -165,6 +165,18 @@ fn again<P: Payloads>(step: &Step<'_, P>, root: usize, command: &Command) -> Red
     }
 }
 
+/// Takes the Rego units from the record if they cannot be computed again.
+fn with_known_cost<P: Payloads>(step: &Step<'_, P>, root: usize, mut made: Decision) -> Decision {
+    if let Decision::Events(events) = &mut made
+        && let Some(Event { tenant, body: EventBody::Decision(computed), .. }) = events.last_mut()
+        && let Some(EventBody::Decision(recorded)) = step.window.get(root).and_then(|entry| entry.body.as_ref())
+        && step.lost.may_hide_evaluations(step.state, tenant)
+    {
+        computed.effects.rego_units = recorded.effects.rego_units;
+    }
+    made
+}
+
 /// The first entry as a command of its own, when it was taken for a part of the one at `root`; nothing unless it agrees.
 fn alone<P: Payloads>(step: &Step<'_, P>, root: usize) -> Option<Redecided> {
     let first = step.window.get(..1).filter(|_| root > 0)?;
@@ -177,7 +189,7 @@ fn alone<P: Payloads>(step: &Step<'_, P>, root: usize) -> Option<Redecided> {
 /// One decision under one seed. A kernel that failed then must fail now.
 fn decided(state: &impl StateRead, command: &Command, seed: [u8; 32]) -> Result<Decision, Refusal> {
     let command = Command { stamp: Stamp { seed, ..command.stamp.clone() }, ..command.clone() };
-    machine::guard(&command, || decide::decide_new(state, &command))
+    machine::guard(state, &command, || decide::decide_new(state, &command))
 }
 
 fn compare_events<P: Payloads>(

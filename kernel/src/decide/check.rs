@@ -57,7 +57,7 @@ pub fn check(state: &impl StateRead, caller: &Caller, evaluate: &Evaluate, now: 
         return Err(Refusal::NotCreated);
     }
     caller::check(state, &command, now)?;
-    let ctx = Context { state, command: &command, now };
+    let ctx = Context::new(state, &command, now);
     let decision = evaluate::evaluate(&ctx, evaluate, None)?.pop();
     match decision.map(|event| (event.body, event.payloads)) {
         Some((EventBody::Decision(body), mut payloads)) => {

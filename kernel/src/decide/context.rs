@@ -1,5 +1,7 @@
 //! What every part of a decision needs: the state, the command, the time, and who acts.
 
+use core::cell::Cell;
+
 use assent_ledger::ids::{TenantId, Time};
 
 use crate::command::Command;
@@ -22,9 +24,15 @@ pub(super) struct Context<'a, S: StateRead> {
     pub(super) state: &'a S,
     pub(super) command: &'a Command,
     pub(super) now: Time,
+    /// The Rego units of the command's evaluations so far, recorded or not. It stays 0 before kernel version 13.
+    pub(super) rego_spent: Cell<u64>,
 }
 
-impl<S: StateRead> Context<'_, S> {
+impl<'a, S: StateRead> Context<'a, S> {
+    pub(super) const fn new(state: &'a S, command: &'a Command, now: Time) -> Self {
+        Context { state, command, now, rego_spent: Cell::new(0) }
+    }
+
     /// Who acted, for the record.
     pub(super) fn actor(&self) -> Option<String> {
         let caller = &self.command.caller;

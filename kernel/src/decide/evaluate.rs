@@ -159,6 +159,7 @@ fn judge<S: StateRead>(
             None
         }
     };
+    rego::charge(ctx, &mut judged.effects.rego_units);
     orchestration::record(ctx, asked, &run_id, &mut judged, events);
     settle(ctx, asked, &who, &mut judged);
     judged.counts = record::counts(asked, &judged);

@@ -154,7 +154,9 @@ impl<'a> BatchDecider<'a> {
         let is_new = matches!(novelty, Novelty::New);
         let decision = match novelty {
             Novelty::Repeat(row) => Decision::Repeat(row),
-            Novelty::New | Novelty::Start => guard(command, || decide::decide_read(&self.overlay, command, arguments))?,
+            Novelty::New | Novelty::Start => {
+                guard(&self.overlay, command, || decide::decide_read(&self.overlay, command, arguments))?
+            }
         };
         match decision {
             Decision::Repeat(row) => Ok(CommandAnswer::repeated(&row)),

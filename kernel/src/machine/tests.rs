@@ -32,12 +32,13 @@ fn faults_deny_calls_and_refuse_the_rest() {
         context: Box::default(),
     };
     let call = command(CommandBody::Evaluate(Box::new(call)));
-    let Ok(Decision::Events(events)) = guard(&call, || panic!("a fault on purpose")) else { panic!("no deny") };
+    let state = crate::state::MemoryState::default();
+    let Ok(Decision::Events(events)) = guard(&state, &call, || panic!("a fault on purpose")) else { panic!("no deny") };
     let EventBody::Decision(body) = &events[0].body else { panic!("no decision") };
     assert_eq!((body.verdict, body.codes.as_slice()), (Verdict::Deny, [ReasonCode::KernelFault].as_slice()));
     assert_eq!(events[0].payloads.len(), 1, "what was asked is on the record");
     let seal = CommandBody::Seal { reason: SealReason::Count, expected_start: TreeSize(0) };
-    assert_eq!(guard(&command(seal), || panic!("a fault on purpose")), Err(Refusal::KernelFault));
+    assert_eq!(guard(&state, &command(seal), || panic!("a fault on purpose")), Err(Refusal::KernelFault));
 }
 
 #[test]

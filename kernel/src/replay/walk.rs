@@ -218,6 +218,15 @@ impl Lost {
             || self.explains(recorded)
     }
 
+    /// Whether a decision may have paid for checking a waiting or suspended call that is gone. Its entry need not name that call.
+    pub(super) fn may_hide_evaluations(&self, state: &MemoryState, tenant: &TenantId) -> bool {
+        let has_tenant = |runs: &BTreeSet<(TenantId, String)>| {
+            runs.range((tenant.clone(), String::new())..).next().is_some_and(|(first, _)| first == tenant)
+        };
+        Version::in_force(state).bounds_command_cost()
+            && (has_tenant(&self.terms) || (has_tenant(&self.runs) && !self.approvals.is_empty()))
+    }
+
     /// Whether an entry states that it rests on a result, a waiting call or a memory key that is gone.
     pub(super) fn explains(&self, recorded: &Recorded) -> bool {
         let is_conditioned = |subject: &String, tool: &String| {

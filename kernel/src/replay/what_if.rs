@@ -212,7 +212,7 @@ fn under(state: &MemoryState, what_if: &WhatIf, command: &Command, environment: 
     let key = StateKey::ActiveBundle(tenant.clone(), environment.to_owned());
     let mut view = OtherBundle { state, key, what_if, asked_under: None };
     view.asked_under = Some((policy, decide::policy_hash(&view, &tenant, environment)));
-    let decided = machine::guard(command, || decide::decide_new(&view, command));
+    let decided = machine::guard(&view, command, || decide::decide_new(&view, command));
     let Ok(Decision::Events(events)) = decided else { return None };
     let decision = events.iter().find_map(|event| match &event.body {
         EventBody::Decision(decision) => Some(Judgement::of(decision)),

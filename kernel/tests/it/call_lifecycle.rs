@@ -78,7 +78,7 @@ fn execute(world: &mut World, caller: Caller, command: ExecutionCommand) -> (Ver
 }
 
 /// Sends a request, and runs the call if it may. Returns whether it ran.
-fn attempt(world: &mut World, request: &Command, status: Completion) -> bool {
+pub fn attempt(world: &mut World, request: &Command, status: Completion) -> bool {
     let mut request = request.clone();
     (request.stamp.time, request.stamp.seed) = (Time(world.clock), world.dice.bytes());
     let redeem = ExecutionCommand::RedeemEvaluated { evaluated: request.request_id, subject: None, audience: None };

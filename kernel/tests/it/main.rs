@@ -39,6 +39,7 @@ mod call_replaced;
 mod charged_lists;
 mod charging;
 mod claims_desk;
+mod command_cost;
 mod conduct;
 mod conduct_modes;
 mod control;

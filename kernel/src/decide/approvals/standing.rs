@@ -222,7 +222,7 @@ pub(in crate::decide) fn decide_approved(
     events: &mut Vec<Event>,
 ) -> Result<bool, Refusal> {
     let mut state = Overlay::new(state);
-    let ctx = Context { state: &state, command, now };
+    let ctx = Context::new(&state, command, now);
     let found = StandingApproval::of(&ctx, asked).filter(|found| found.known.status == ApprovalStatus::Used);
     let Some(found) = found else { return Ok(false) };
     let has_lifecycle = Version::in_force(ctx.state).has_call_lifecycle();
@@ -234,7 +234,7 @@ pub(in crate::decide) fn decide_approved(
         // What was set aside for the decision before is needed for this one.
         end_unredeemed(&mut state, &asked.caller.tenant, before);
     }
-    let ctx = Context { state: &state, command, now };
+    let ctx = Context::new(&state, command, now);
     let consent = match found.requirement(&ctx, asked) {
         Requirement::Other => Err(VoidReason::Policy),
         Requirement::Same | Requirement::Nothing => consent.ok_or(VoidReason::Votes),

@@ -33,3 +33,12 @@ pub(super) fn admit<S: StateRead>(
         work.refuse_rego();
     }
 }
+
+/// Adds the command's earlier evaluations to the `units` of this one, because only the last is recorded. [`admit`] ignores them: a trial
+/// that voids an approval must not be followed by a denial for the rate.
+pub(super) fn charge<S: StateRead>(ctx: &Context<'_, S>, units: &mut u64) {
+    if Version::in_force(ctx.state).bounds_command_cost() {
+        *units = units.saturating_add(ctx.rego_spent.get());
+        ctx.rego_spent.set(*units);
+    }
+}

@@ -15,7 +15,7 @@ use crate::event::{
     CONDITIONS_ROLE, CONTEXT_ROLE, DETAIL_ROLE, END_USER_ROLE, Event, PayloadIntent, PolicyDetail, REPLACEMENT_ROLE,
 };
 use crate::evolve::digest_of_inputs;
-use crate::limits::TOKEN_MICROS;
+use crate::limits::{RESUME_TRIALS_MAX, TOKEN_MICROS};
 use crate::reason::ReasonCode;
 use crate::state::keys::{OutstandingRecord, SuspendedCallsRecord};
 use crate::state::{Record, StateKey, StateRead};
@@ -53,6 +53,7 @@ pub(super) fn decide<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>
     (effects.audience, effects.obligations) = (suspended.audience.clone(), suspended.obligations.clone());
     (effects.mode, effects.taint) = (suspended.mode, evaluate.context.taint.clone());
     effects.token_expires = Some(Time(ctx.now.0.saturating_add(TOKEN_MICROS)));
+    effects.rego_units = ctx.rego_spent.get();
     let mut decision = record::decision(&ctx.command.stamp, asked, judged);
     if let Some(bytes) = progress.payload(DETAIL_ROLE) {
         decision.payloads.push(PayloadIntent {
@@ -84,12 +85,18 @@ fn find<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>) -> Option<(
     }
     let calls = Some(SuspendedCallsRecord::of(ctx.state, tenant, run_id).calls).filter(|calls| !calls.is_empty())?;
     let call = digest_of_inputs(&evaluate.tool, &evaluate.inputs, parse_object(&evaluate.inputs).ok().as_ref());
+    let policy = policy_hash(ctx.state, tenant, &evaluate.environment);
+    let mut trials = 0..RESUME_TRIALS_MAX;
     calls.into_iter().filter(|(digest, _)| *digest == call).find_map(|(_, seq)| {
         let found = ctx.state.get(&StateKey::Outstanding(seq.0))?;
         let Record::Outstanding(known) = &*found else { return None };
-        let is_open =
-            known.progress.suspended_until.unwrap_or(known.expires) > ctx.now && may_continue(ctx, seq, known);
-        (is_open && is_same(asked, known) && !is_forbidden(ctx, asked, known)).then(|| (seq, known.clone()))
+        // An unchanged policy is not evaluated, because the call's own taint could deny it.
+        let needs_trial = known.progress.policy != Some(policy);
+        let resumes = known.progress.suspended_until.unwrap_or(known.expires) > ctx.now
+            && is_same(asked, known)
+            && may_continue(ctx, seq, known)
+            && (!needs_trial || (trials.next().is_some() && !is_forbidden(ctx, asked, known)));
+        resumes.then(|| (seq, known.clone()))
     })
 }
 
@@ -114,12 +121,8 @@ fn replaced(requested: &Evaluate, known: &OutstandingRecord) -> Option<Evaluate>
     Some(Evaluate { tool: known.tool.clone(), inputs, ..requested.clone() })
 }
 
-/// Whether the policy has changed since the suspension, and now forbids the call on its old terms. An unchanged one is not asked, because the
-/// call's own taint could deny it.
+/// Whether the policy in force forbids the call on its old terms.
 fn is_forbidden<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>, known: &OutstandingRecord) -> bool {
-    if known.progress.policy == Some(policy_hash(ctx.state, &known.tenant, &known.environment)) {
-        return false;
-    }
     let mut evaluate = replaced(asked.evaluate, known).unwrap_or_else(|| asked.evaluate.clone());
     evaluate.context.approval_id = None;
     let again = Some(EarlierAttempt { has_started: true, ..EarlierAttempt::default() });
