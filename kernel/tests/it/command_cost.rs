@@ -196,3 +196,30 @@ fn a_value_that_cannot_be_checked_does_not_escape_its_schema() {
         );
     }
 }
+
+#[test]
+fn a_tag_selects_the_alternative_of_a_union() {
+    let node = |op| {
+        format!("{{type: object, properties: {{op: {{const: op{op}}}, args: {{items: {{$ref: '#/properties/a'}}}}}}}}")
+    };
+    for keyword in ["oneOf", "anyOf"] {
+        let schema = format!("{{{keyword}: [{}, {{type: string}}]}}", list(3, node));
+        let tree = |leaf: &str| (0..12).fold(leaf.to_owned(), |inner, _| format!(r#"{{"op":"op2","args":[{inner}]}}"#));
+        let reasons = [12, 13].map(|version| validated(version, &schema, &tree(r#""a""#)));
+        assert_eq!(reasons, [PolicyBudget, AllowedRulesPassed]);
+        for leaf in ["1", r#"{"op":"op3"}"#] {
+            assert_eq!(validated(13, &schema, &tree(leaf)), ArgumentsInvalid, "{leaf}");
+        }
+    }
+    let content = "{oneOf: [{properties: {type: {const: url}, data: {pattern: '^https:'}}}, {properties: {type: {const: text}}}]}";
+    let text = format!(r#"{{"type":"text","data":"{}"}}"#, "a".repeat(70_000));
+    assert_eq!(validated(13, content, &text), AllowedRulesPassed);
+}
+
+#[test]
+fn an_enum_at_the_root_of_a_schema_is_enforced() {
+    let source = HEAD.replace("type: object", "type: object, enum: [{amount: 1}]")
+        + "rules: [{id: r, match: {}, decision: allow}]\n";
+    let verdicts = |version| [1, 2].map(|amount| decide(&mut world_at(version, &source), pay(amount)).verdict);
+    assert_eq!([12, 13].map(verdicts), [[Allow, Allow], [Allow, Deny]]);
+}

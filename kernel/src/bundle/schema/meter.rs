@@ -5,7 +5,7 @@ use core::cell::Cell;
 use super::way::Way;
 use super::{DEPTH_MAX, Subschema};
 use crate::bundle::work::Work;
-use crate::value::Value;
+use crate::value::{Object, Value};
 
 /// Units of one look at a value that other schemas look at, too.
 const LOOK_UNITS: usize = 2;
@@ -78,6 +78,12 @@ impl<'a> Meter<'a> {
             self.give_up();
         }
         result == Some(true)
+    }
+
+    /// Pays for one pass over an object's names; false if steps are not counted or are used up.
+    pub(super) fn may_scan(&self, members: &Object) -> bool {
+        self.spend(|| members.iter().map(|(name, _)| name_steps(name)).fold(1, usize::saturating_add));
+        self.work.is_strict && !self.work.is_exhausted()
     }
 
     fn spend(&self, steps: impl FnOnce() -> usize) {

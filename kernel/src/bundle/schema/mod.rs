@@ -21,6 +21,8 @@ use way::Way;
 
 /// Most elements of an array whose elements must differ: each is written out to be compared with the others.
 const UNIQUE_ITEMS_MAX: u64 = 1_024;
+/// Longest string that can select an alternative of a union.
+const TAG_BYTES_MAX: usize = 64;
 /// How deep subschemas may lead into each other while arguments are checked. Those of ordinary tools stay far below.
 const DEPTH_MAX: u32 = 256;
 
@@ -99,6 +101,19 @@ struct Checking<'a> {
 }
 
 impl Checking<'_> {
+    /// The member whose `const` or `enum` rules an alternative out, from kernel version 13 on. Checking the other members first makes a
+    /// recursive union exponential.
+    fn wrong_tag<'v>(&self, alternative: &Subschema, value: &'v Value) -> Option<&'v str> {
+        let Value::Object(members) = value else { return None };
+        let referred = alternative.more.as_ref().and_then(|more| self.definitions.get(more.reference?));
+        let properties = &referred.unwrap_or(alternative).properties;
+        if properties.is_empty() || !self.meter.may_scan(members) {
+            return None;
+        }
+        let mut tags = members.iter().filter(|(_, tag)| tag.as_str().is_some_and(|text| text.len() <= TAG_BYTES_MAX));
+        tags.find_map(|(name, tag)| (!properties.get(name)?.allowed.as_ref()?.contains(tag)).then_some(name))
+    }
+
     /// Checks a value by a schema that another one refers to. Schemas that refer to several others multiply the work, so that each check is
     /// paid for.
     fn fits(&self, schema: &Subschema, value: &Value, at: Way<'_>) -> Result<(), ArgumentError> {
@@ -140,9 +155,11 @@ impl Schema {
     /// Checks the arguments of a call; the first misfit in order of names is the error.
     pub(super) fn check(&self, args: &Object, work: &Work) -> Result<(), ArgumentError> {
         let checking = Checking { definitions: &self.definitions, meter: Meter::new(work) };
-        match &self.root.more {
-            None => self.root.check_members(args, Way::Root, &checking)?,
-            Some(_) => self.root.check_value(&Value::Object(args.clone()), Way::Root, &checking)?,
+        // Before version 13, `enum` and `const` alone at the root were ignored.
+        if self.root.more.is_some() || (work.is_strict && self.root.allowed.is_some()) {
+            self.root.check_value(&Value::Object(args.clone()), Way::Root, &checking)?;
+        } else {
+            self.root.check_members(args, Way::Root, &checking)?;
         }
         // What could not be looked through did not fit, which `not` took for a yes.
         if work.is_exhausted() && (work.is_strict || self.root.more.is_some()) {
@@ -297,7 +314,10 @@ impl More {
         if !self.any.is_empty() {
             first_fit(&self.any, value, at, checking)?;
         }
-        let matches = |schema| checking.meter.negated(|| checking.fits(schema, value, at).is_ok());
+        let matches = |schema| {
+            checking.wrong_tag(schema, value).is_none()
+                && checking.meter.negated(|| checking.fits(schema, value, at).is_ok())
+        };
         if !self.one.is_empty() {
             let (fitting, rest) = checking.meter.negated(|| first_fit(&self.one, value, at, checking))?;
             if self.one.iter().skip(fitting).take(rest).any(matches) {
@@ -417,15 +437,20 @@ fn first_fit(
     at: Way<'_>,
     checking: &Checking<'_>,
 ) -> Result<(usize, usize), ArgumentError> {
-    let mut near = None;
+    let (mut near, mut tag) = (None, None);
     for (position, schema) in (1..).zip(schemas) {
+        if let Some(name) = checking.wrong_tag(schema, value) {
+            tag = tag.or(Some(name));
+            continue;
+        }
         match checking.fits(schema, value, at) {
             Ok(()) => return Ok((position, schemas.len().saturating_sub(position))),
             Err(ArgumentError::Type { argument, .. }) if argument == at.text() => {}
             Err(error) => near = near.or(Some(error)),
         }
     }
-    Err(near.unwrap_or_else(|| ArgumentError::Form { argument: at.text() }))
+    let of_tag = || tag.map(|name| ArgumentError::Enum { argument: Way::Member(&at, name).text() });
+    Err(near.or_else(of_tag).unwrap_or_else(|| ArgumentError::Form { argument: at.text() }))
 }
 
 fn encode_lengths((least, most): Lengths, out: &mut Encoder) {
