@@ -344,6 +344,8 @@ impl Store {
         let mut applier = self.applier();
         write_active(&self.root, &name)
             .map_err(|source| SnapshotError::Io { path: self.root.join(ACTIVE_FILE), source })?;
+        // Logged before a reader can see the new state.
+        tracing::info!(index, size = folder.header.size, "snapshot installed");
         *serial_stage = SerialStage::new(&loaded, generation.clone(), self.backlog.clone());
         *applier = loaded;
         self.open_span.recount(&generation);
@@ -355,7 +357,6 @@ impl Store {
         self.announce(&applier);
         self.followers.wake_all();
         drop((applier, serial_stage));
-        tracing::info!(index, size = folder.header.size, "snapshot installed");
         // Readers may still hold the old generation; its directory then goes with the next purge or start.
         let replaced = (Arc::downgrade(&old), self.root.join(&old.name));
         drop(old);
