@@ -18,7 +18,7 @@ const _: () = assert!(usize::BITS == 64);
 
 /// A regular expression. It matches anywhere in a text unless it is anchored. Cheap to clone.
 ///
-/// What it costs depends on the pattern and the text alone, not on what was looked for before: nothing is built while matching.
+/// What it costs depends on the pattern and the text alone, not on what was looked for before: a search leaves no state behind.
 #[derive(Clone)]
 pub(in crate::bundle) struct Pattern(pub(super) Arc<Compiled>);
 

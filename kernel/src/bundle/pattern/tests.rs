@@ -4,7 +4,7 @@ use proptest::prelude::*;
 
 use super::automaton::{Pattern, search, table};
 use super::packed::PackedTable;
-use super::{PatternError, PatternSize, Patterns, SharedPatterns, syntax};
+use super::{PatternError, PatternSize, Patterns, SharedPatterns, syntax, walk};
 use crate::bundle::limits::{PATTERN_ONCE_BYTES_MAX, PATTERN_TABLE_BYTES_MAX};
 use crate::bundle::meaning::Meaning;
 
@@ -78,6 +78,27 @@ proptest! {
             prop_assert_eq!(finds(&places, text), wanted, "places of {} in {:?}", &source, text);
             prop_assert_eq!(finds(&table, text), wanted, "table of {} in {:?}", &source, text);
         }
+    }
+
+    #[test]
+    fn the_step_cache_changes_neither_results_nor_payments(
+        source in source(),
+        text in "[abBé \\n]{0,80}1?",
+        capacity in 1..12usize,
+        payments_max in 0..200usize,
+    ) {
+        // The suffix prevents an early match.
+        let nfa = syntax::automaton(&format!("(?:{source})1"), PatternSize::OFFERED);
+        prop_assume!(!matches!(nfa, Err(PatternError::TooLarge(_))));
+        let search = |capacity| {
+            let mut payments = Vec::new();
+            let found = walk::finds_caching(nfa.as_ref().unwrap(), text.as_bytes(), capacity, &mut |units| {
+                payments.push(units);
+                payments.len() <= payments_max
+            });
+            (found.ok(), payments)
+        };
+        prop_assert_eq!(search(capacity), search(0));
     }
 }
 

@@ -1,31 +1,13 @@
-//! Looking for a pattern without making its automaton deterministic: place by place, each of them counted.
+//! Metered NFA simulation, for patterns whose deterministic automaton would be too large.
 //!
-//! For each byte all places are visited at which the automaton can be; a place is visited once. The work is bounded by places × bytes
-//! and is paid for as it is done: a pattern with thousands of places uses up its budget instead of everybody's time.
+//! Each byte costs units for every place (NFA state) at which the automaton can be, so a pattern with thousands of places uses up its
+//! budget instead of everybody's time. Steps that repeat within a text come from a cache, and cost the same units.
+
+use core::cell::Cell;
 
 use regex_automata::nfa::thompson::{NFA, State};
+use regex_automata::util::look::Look;
 use regex_automata::util::primitives::StateID;
-
-/// The budget did not suffice.
-pub(super) struct Unpaid;
-
-/// Whether the automaton finds a match anywhere in the text. `pay` takes the units of each portion of work before it is done.
-pub(super) fn finds(nfa: &NFA, text: &[u8], pay: &mut impl FnMut(usize) -> bool) -> Result<bool, Unpaid> {
-    let count = nfa.states().len();
-    // Three tables are cleared for each text.
-    spend(pay, count / PLACES_PER_UNIT)?;
-    let mut walk = Walk { nfa, text, here: Places::new(count), next: Places::new(count), open: Vec::new() };
-    walk.enter_first();
-    for at in 0..=text.len() {
-        // What was entered is paid for before it is left, and before it is looked at for the answer.
-        spend(pay, walk.here.weight)?;
-        if walk.here.is_match {
-            return Ok(true);
-        }
-        walk.step(at);
-    }
-    Ok(false)
-}
 
 /// Units that visiting one place costs.
 const UNITS_PER_PLACE: usize = 4;
@@ -33,112 +15,170 @@ const UNITS_PER_PLACE: usize = 4;
 const RANGES_PER_PLACE: usize = 4;
 /// Places of a table that are cleared for one unit.
 const PLACES_PER_UNIT: usize = 4;
+/// Bytes of text for each cached closure, so that a cache without hits adds little to the paid work.
+const BYTES_PER_CLOSURE: usize = 16;
+/// Limit on the cached closures of one search.
+const CLOSURES_MAX: usize = 32;
+
+/// The budget did not suffice.
+pub(super) struct Unpaid;
+
+/// Whether the automaton finds a match anywhere in the text. `pay` takes the units of each portion of work.
+pub(super) fn finds(nfa: &NFA, text: &[u8], pay: &mut impl FnMut(usize) -> bool) -> Result<bool, Unpaid> {
+    finds_caching(nfa, text, (text.len() / BYTES_PER_CLOSURE).min(CLOSURES_MAX), pay)
+}
+
+/// The same with a cache of `capacity` closures, which affects neither the result nor the payments.
+pub(super) fn finds_caching(
+    nfa: &NFA,
+    text: &[u8],
+    capacity: usize,
+    pay: &mut impl FnMut(usize) -> bool,
+) -> Result<bool, Unpaid> {
+    let count = nfa.states().len();
+    spend(pay, count / PLACES_PER_UNIT)?;
+    let targets = vec![nfa.start_unanchored()];
+    let mut walk = Walk { nfa, text, at: 0, targets, is_entered: vec![false; count], entered: Vec::new() };
+    if capacity > 0
+        && let Some(found) = walk.run_cached(capacity, pay)?
+    {
+        return Ok(found);
+    }
+    let mut closure = Closure::default();
+    loop {
+        walk.enter(&mut closure);
+        let Some(byte) = walk.read(&closure, pay)? else { return Ok(closure.is_match) };
+        walk.leave(&closure, byte);
+    }
+}
 
 fn spend(pay: &mut impl FnMut(usize) -> bool, units: usize) -> Result<(), Unpaid> {
     if pay(units) { Ok(()) } else { Err(Unpaid) }
 }
 
-/// A set of places in the order in which they were entered.
-struct Places {
-    known: Vec<bool>,
-    /// The places from which a byte leads on.
-    list: Vec<StateID>,
-    /// All that were entered, to be forgotten again.
-    entered: Vec<StateID>,
-    /// Units that leaving and having entered these places costs.
-    weight: usize,
+/// The places that are reachable from some targets without reading a byte.
+#[derive(Default)]
+struct Closure {
+    /// Those from which a byte leads on.
+    places: Vec<StateID>,
+    /// The assertions on the way, such as `\b`, with their results. The closure is the same wherever these are.
+    assertions: Vec<(Look, bool)>,
+    /// The cost of entering and leaving all of the places.
+    units: usize,
     is_match: bool,
 }
 
-impl Places {
-    fn new(count: usize) -> Places {
-        Places { known: vec![false; count], list: Vec::new(), entered: Vec::new(), weight: 0, is_match: false }
-    }
-
-    fn clear(&mut self) {
-        for place in self.entered.drain(..) {
-            if let Some(known) = self.known.get_mut(place.as_usize()) {
-                *known = false;
-            }
-        }
-        self.list.clear();
-        (self.weight, self.is_match) = (0, false);
-    }
-
-    /// Whether the place is new here.
-    fn enter(&mut self, place: StateID) -> bool {
-        match self.known.get_mut(place.as_usize()) {
-            Some(known) if !*known => {
-                *known = true;
-                self.entered.push(place);
-                self.weight += UNITS_PER_PLACE;
-                true
-            }
-            _ => false,
-        }
-    }
+/// A list of targets and its closures, each with the index of the cache entry to which a byte leads.
+struct CacheEntry {
+    targets: Vec<StateID>,
+    closures: Vec<(Closure, [Cell<Option<u8>>; 256])>,
 }
 
 struct Walk<'a> {
     nfa: &'a NFA,
     text: &'a [u8],
-    here: Places,
-    next: Places,
-    /// Places that are entered and not yet looked at.
-    open: Vec<StateID>,
+    /// The offset of the next byte.
+    at: usize,
+    /// The places to enter before that byte.
+    targets: Vec<StateID>,
+    /// Scratch space of [`Walk::enter`]: one set, as a table and as a list.
+    is_entered: Vec<bool>,
+    entered: Vec<StateID>,
 }
 
 impl Walk<'_> {
-    fn enter_first(&mut self) {
-        let first = self.nfa.start_unanchored();
-        self.enter(first, 0);
-        core::mem::swap(&mut self.here, &mut self.next);
-    }
-
-    /// Reads the byte at `at`.
-    fn step(&mut self, at: usize) {
-        let Some(byte) = self.text.get(at).copied() else { return };
-        self.next.clear();
-        let list = core::mem::take(&mut self.here.list);
-        for place in &list {
-            let to = match self.nfa.state(*place) {
-                State::ByteRange { trans } => trans.matches_byte(byte).then_some(trans.next),
-                State::Sparse(sparse) => sparse.matches_byte(byte),
-                State::Dense(dense) => dense.matches_byte(byte),
-                _ => None,
+    /// Runs to the result, or until the cache is full, from where the walk can continue.
+    fn run_cached(&mut self, mut capacity: usize, pay: &mut impl FnMut(usize) -> bool) -> Result<Option<bool>, Unpaid> {
+        let (mut cache, mut index) = (Vec::new(), 0);
+        loop {
+            let Some(entry) = cache.get(index) else {
+                cache.push(CacheEntry { targets: self.targets.clone(), closures: Vec::with_capacity(1) });
+                continue;
             };
-            if let Some(to) = to {
-                self.enter(to, at.saturating_add(1));
-            }
-        }
-        self.here.list = list;
-        core::mem::swap(&mut self.here, &mut self.next);
-    }
-
-    /// Enters a place before the byte at `at`, and all that no byte separates from it.
-    fn enter(&mut self, first: StateID, at: usize) {
-        self.open.push(first);
-        while let Some(place) = self.open.pop() {
-            if !self.next.enter(place) {
+            let CacheEntry { targets, closures } = entry;
+            let applies = |closure: &Closure| closure.assertions.iter().all(|(look, held)| self.holds(*look) == *held);
+            let Some((closure, next)) = closures.iter().find(|(closure, _)| applies(closure)) else {
+                self.targets.clone_from(targets);
+                let Some(entry) = cache.get_mut(index).filter(|_| capacity > 0) else { return Ok(None) };
+                let mut closure = Closure::default();
+                self.enter(&mut closure);
+                entry.closures.push((closure, [const { Cell::new(None) }; 256]));
+                capacity -= 1;
+                continue;
+            };
+            let Some(byte) = self.read(closure, pay)? else { return Ok(Some(closure.is_match)) };
+            let next = next.get(usize::from(byte));
+            if let Some(known) = next.and_then(Cell::get) {
+                index = usize::from(known);
                 continue;
             }
-            match self.nfa.state(place) {
-                State::ByteRange { .. } | State::Dense(_) => self.next.list.push(place),
-                State::Sparse(sparse) => {
-                    self.next.weight += UNITS_PER_PLACE * (sparse.transitions.len() / RANGES_PER_PLACE);
-                    self.next.list.push(place);
-                }
-                State::Look { look, next } => {
-                    if self.nfa.look_matcher().matches(*look, self.text, at) {
-                        self.open.push(*next);
-                    }
-                }
-                State::Union { alternates } => self.open.extend(alternates.iter().rev()),
-                State::BinaryUnion { alt1, alt2 } => self.open.extend([*alt2, *alt1]),
-                State::Capture { next, .. } => self.open.push(*next),
-                State::Fail => {}
-                State::Match { .. } => self.next.is_match = true,
+            self.leave(closure, byte);
+            index = cache.iter().position(|entry| entry.targets == self.targets).unwrap_or(cache.len());
+            if let Some(next) = next {
+                next.set(u8::try_from(index).ok());
             }
         }
+    }
+
+    /// Pays for a closure and consumes the next byte. `None` at a match or at the end of the text.
+    fn read(&mut self, closure: &Closure, pay: &mut impl FnMut(usize) -> bool) -> Result<Option<u8>, Unpaid> {
+        spend(pay, closure.units)?;
+        let byte = self.text.get(self.at).filter(|_| !closure.is_match);
+        self.at += 1;
+        Ok(byte.copied())
+    }
+
+    /// Sets the targets to which a byte leads.
+    fn leave(&mut self, closure: &Closure, byte: u8) {
+        self.targets.clear();
+        self.targets.extend(closure.places.iter().filter_map(|place| match self.nfa.state(*place) {
+            State::ByteRange { trans } => trans.matches_byte(byte).then_some(trans.next),
+            State::Sparse(sparse) => sparse.matches_byte(byte),
+            State::Dense(dense) => dense.matches_byte(byte),
+            _ => None,
+        }));
+        // They are entered from the end. Keeping their order lets a repeated step find its cache entry.
+        self.targets.reverse();
+    }
+
+    /// Consumes the targets and overwrites `closure` with theirs.
+    fn enter(&mut self, closure: &mut Closure) {
+        closure.places.clear();
+        closure.assertions.clear();
+        (closure.units, closure.is_match) = (0, false);
+        while let Some(place) = self.targets.pop() {
+            let Some(is_entered @ false) = self.is_entered.get_mut(place.as_usize()) else { continue };
+            *is_entered = true;
+            self.entered.push(place);
+            closure.units += UNITS_PER_PLACE;
+            match self.nfa.state(place) {
+                State::ByteRange { .. } | State::Dense(_) => closure.places.push(place),
+                State::Sparse(sparse) => {
+                    closure.units += UNITS_PER_PLACE * (sparse.transitions.len() / RANGES_PER_PLACE);
+                    closure.places.push(place);
+                }
+                State::Look { look, next } => {
+                    let holds = self.holds(*look);
+                    if !closure.assertions.contains(&(*look, holds)) {
+                        closure.assertions.push((*look, holds));
+                    }
+                    self.targets.extend(holds.then_some(*next));
+                }
+                State::Union { alternates } => self.targets.extend(alternates.iter().rev()),
+                State::BinaryUnion { alt1, alt2 } => self.targets.extend([*alt2, *alt1]),
+                State::Capture { next, .. } => self.targets.push(*next),
+                State::Fail => {}
+                State::Match { .. } => closure.is_match = true,
+            }
+        }
+        for place in self.entered.drain(..) {
+            if let Some(is_entered) = self.is_entered.get_mut(place.as_usize()) {
+                *is_entered = false;
+            }
+        }
+    }
+
+    fn holds(&self, look: Look) -> bool {
+        self.nfa.look_matcher().matches(look, self.text, self.at)
     }
 }
