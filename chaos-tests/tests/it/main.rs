@@ -27,6 +27,7 @@ mod last_use;
 mod lost_entries;
 mod lost_majority;
 mod maintenance;
+mod manual_seals;
 mod many_tenants;
 mod mcp;
 mod membership_changes;

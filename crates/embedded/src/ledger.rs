@@ -125,15 +125,7 @@ impl EmbeddedLedger {
     /// Seals everything recorded so far and waits until it is in the archive. Returns the number of archived entries.
     pub async fn seal(&self) -> Result<u64, EmbeddedError> {
         let until = Instant::now() + TIMEOUT;
-        let seal = loop {
-            let answer = self.operator.seal_now(v1::SealNowRequest::default(), deadline()).await;
-            // The node's own sealer may be at work.
-            let is_busy = is_refused(&answer, "SEAL_PENDING") || is_refused(&answer, "STALE_SEAL");
-            if !is_busy || Instant::now() >= until {
-                break answer?.first_seq;
-            }
-            sleep(POLL_INTERVAL).await;
-        };
+        let seal = self.operator.seal_now(v1::SealNowRequest::default(), deadline()).await?.first_seq;
         loop {
             let status = self.operator.archive_status(deadline()).await?;
             if status.anchored_size > seal {

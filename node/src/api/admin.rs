@@ -10,14 +10,19 @@ use assent_proto::v1::admin_server::Admin;
 use assent_proto::v1::{CommandResponse, OfferBundleResponse};
 use assent_proto::{plain_commands_of, v1};
 use assent_requests::{Ask, field};
+use futures::FutureExt;
+use tokio::time::{Instant, timeout_at};
 use tonic::{Request, Response};
 
 use super::commands::{CommandParts, ServiceResult, command_service};
+use super::errors::CallError;
 use super::forward::admin;
 use super::in_flight::RequestKey;
 use super::{Api, errors};
 use crate::consensus::batcher::CommandResult;
 use crate::consensus::outcome::ApiError;
+
+const GRPC_TIMEOUT: &str = "grpc-timeout";
 
 impl Api {
     /// The bundle that an entry offers.
@@ -28,11 +33,52 @@ impl Api {
         BundleOffered::from_value(&body).map(|offered| offered.bundle).map_err(|_| other())
     }
 
+    /// Seals the open span. If another seal comes first, the leader waits for its cosignatures and seals the span after it.
+    ///
+    /// A caller with a gRPC deadline gets the retryable `SEAL_PENDING` instead: a timeout would hide the cause.
+    async fn seal_now(&self, request: Request<v1::SealNowRequest>) -> Result<CommandResponse, CallError> {
+        // The rest of the timeout is for the last attempt, so that a follower still waits for the answer.
+        let until = Instant::now() + self.request_timeout() / 2;
+        let node = &self.node;
+        crate::seal::default_class::await_recorded(node.config(), node.store(), &node.leadership).await;
+        let make = |api: &Api, asked: v1::SealNowRequest, caller: &Caller| api.seal_command(&asked, caller);
+        let (metadata, extensions, asked) = request.into_parts();
+        let deadline = metadata.get(GRPC_TIMEOUT);
+        let at_leader = |channel, mut asked: Request<v1::SealNowRequest>| async move {
+            if let Some(deadline) = deadline {
+                asked.metadata_mut().insert(GRPC_TIMEOUT, deadline.clone());
+            }
+            admin(channel).seal_now(asked).await
+        };
+        // Callers take `first_seq` for the seal's position, so a base marker before it is left out.
+        let answer = |api: &Api, settled: &CommandResult| {
+            let all = api.recorded(settled)?;
+            Ok(CommandResponse {
+                first_seq: all.first_seq + u64::from(all.entries.saturating_sub(1)),
+                entries: 1,
+                ..all
+            })
+        };
+        let mut progress = node.store().progress();
+        loop {
+            let request = Request::from_parts(metadata.clone(), extensions.clone(), asked.clone());
+            let done = self.command_as(request, make, answer, at_leader).await;
+            match done.as_ref().err().filter(|_| Instant::now() < until).map(CallError::code) {
+                Some("STALE_SEAL") => {}
+                Some("SEAL_PENDING") if deadline.is_none() => tokio::select! {
+                    _ = timeout_at(until, progress.wait_for(|now| now.cosigned >= now.sealed).map(drop)) => {}
+                    () = node.stopped() => return done,
+                },
+                _ => return done,
+            }
+        }
+    }
+
     /// The command that seals what is there now.
     ///
     /// The open span's start is part of the command, and a retry must be the same command: it takes the start from the seal that the
     /// first attempt made.
-    fn seal_now(&self, request: &v1::SealNowRequest, caller: &Caller) -> CommandParts {
+    fn seal_command(&self, request: &v1::SealNowRequest, caller: &Caller) -> CommandParts {
         let id = field::request_id(&request.request_id)?;
         let principal = match &caller.subject {
             Some(subject) => principal_of_subject(subject),
@@ -66,17 +112,7 @@ plain_commands_of!(Admin, command_service, {
         }
 
         async fn seal_now(&self, request: Request<v1::SealNowRequest>) -> ServiceResult<CommandResponse> {
-            let node = &self.api.node;
-            crate::seal::default_class::await_recorded(node.config(), node.store(), &node.leadership).await;
-            let make = |api: &Api, asked: v1::SealNowRequest, caller: &Caller| api.seal_now(&asked, caller);
-            let at_leader = |channel, asked| async move { admin(channel).seal_now(asked).await };
-            // Callers take `first_seq` for the seal's position, so a base marker before it is left out.
-            let answer = |api: &Api, settled: &CommandResult| {
-                let all = api.recorded(settled)?;
-                Ok(CommandResponse { first_seq: all.first_seq + u64::from(all.entries.saturating_sub(1)), entries: 1, ..all })
-            };
-            let done = self.api.command_as(request, make, answer, at_leader).await;
-            done.map(Response::new).map_err(|e| self.api.failed(e))
+            self.api.seal_now(request).await.map(Response::new).map_err(|e| self.api.failed(e))
         }
     }
 });

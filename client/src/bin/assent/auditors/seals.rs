@@ -71,7 +71,7 @@ pub async fn seal(context: &Context, _: SealArgs) -> Result<(), CliError> {
     let (client, deadline) = (context.client()?, context.deadline());
     let answer = loop {
         match client.seal_now(request.clone(), deadline).await {
-            // The leader's own seal came first. The retry seals the next span.
+            // The leader's own seal came first, and an older node does not retry by itself.
             Err(ClientError::Refused { code, .. }) if code == "STALE_SEAL" && !deadline.has_passed() => {}
             answer => break answer?,
         }
