@@ -2,6 +2,7 @@
 
 use assent_kernel::command::{Caller, CommandBody, principal_of_credential, principal_of_subject};
 use assent_kernel::event::BundleOffered;
+use assent_kernel::refusal::Refusal;
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TreeSize};
@@ -63,7 +64,11 @@ impl Api {
         loop {
             let request = Request::from_parts(metadata.clone(), extensions.clone(), asked.clone());
             let done = self.command_as(request, make, answer, at_leader).await;
-            match done.as_ref().err().filter(|_| Instant::now() < until).map(CallError::code) {
+            match done.as_ref().err().map(CallError::code) {
+                Some("STALE_SEAL" | "SEAL_PENDING") if Instant::now() >= until => {
+                    let sealed = progress.borrow().sealed;
+                    return Err(errors::refused(&Refusal::SealPending { sealed }).into());
+                }
                 Some("STALE_SEAL") => {}
                 Some("SEAL_PENDING") if deadline.is_none() => tokio::select! {
                     _ = timeout_at(until, progress.wait_for(|now| now.cosigned >= now.sealed).map(drop)) => {}
@@ -84,15 +89,14 @@ impl Api {
             Some(subject) => principal_of_subject(subject),
             None => principal_of_credential(&caller.credential),
         };
+        // Read first: an earlier attempt that is applied after this is either found below or has the same start.
+        let open = self.node.store().view().progress().unwrap_or_default().span_start;
         let earlier = self.remembered(RequestKey { tenant: caller.tenant.clone(), principal, id });
         let sealed = match earlier {
             Some(row) => self.node.store().seal(row.last_seq().size_after()).map_err(errors::storage)?,
             None => None,
         };
-        let start = match sealed {
-            Some(seal) => seal.start,
-            None => self.node.store().view().progress().unwrap_or_default().span_start,
-        };
+        let start = sealed.map_or(open, |seal| seal.start);
         Ok((id, CommandBody::Seal { reason: SealReason::Manual, expected_start: TreeSize(start.0) }))
     }
 }
