@@ -1,11 +1,12 @@
-//! Invariant: a manual seal does not fail because another seal came first.
+//! Invariant: a manual seal does not fail because another seal came first, and every seal can be listed.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use assent_chaos_tests::support::raw_client::RawClient;
-use assent_chaos_tests::support::real_cluster::RealCluster;
-use assent_sdk::{Client, v1};
+use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster};
+use assent_sdk::{Client, Deadline, v1};
+use assent_testkit::commands::Program;
 use futures::future::join_all;
 use v1::admin_client::AdminClient;
 
@@ -60,4 +61,23 @@ async fn concurrent_seals_take_turns_or_get_a_retryable_refusal() {
         !refusals.is_empty()
     })
     .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_command_line_lists_more_than_one_page_of_seals() {
+    let real = RealCluster::create("many-seals", |spec| spec.nodes = 1).await;
+    let client = real.cluster.client().unwrap();
+    for _ in 0..258 {
+        client.seal_now(Default::default(), Deadline::after(CALL_MAX)).await.unwrap();
+    }
+    let list = async |options: &[&str]| {
+        let args = [&["--config", "client.toml", "--json", "seals"], options].concat();
+        let output = real.cluster.commands().output(Program::Assent, &args).await.unwrap();
+        (serde_json::from_str::<Vec<serde_json::Value>>(&output.out).unwrap(), output.err)
+    };
+    let ((page, notice), (more, _)) = (list(&[]).await, list(&["--limit", "257"]).await);
+    assert_eq!((page.len(), more.len()), (256, 257));
+    assert_eq!(more[256]["start"], page[255]["size"]);
+    assert!(notice.contains(&format!("--from {} ", more[256]["size"].as_str().unwrap())), "{notice}");
+    assert!(list(&["--limit", "1000"]).await.0.len() >= 258);
 }

@@ -23,7 +23,7 @@ pub struct SealsArgs {
     /// Only seals of at least this size
     #[arg(long, value_name = "SIZE", default_value_t = 0)]
     from: u64,
-    /// Maximum number of seals [default: the node's limit]
+    /// Maximum number of seals [default: 256]
     #[arg(long, short = 'n', value_name = "N", default_value_t = 0, hide_default_value = true)]
     limit: u32,
 }
@@ -40,8 +40,25 @@ pub struct CheckpointArgs {
     out: Option<PathBuf>,
 }
 
+/// Reads pages up to the limit, or one page without a limit. Says where to continue if that leaves seals out.
+async fn read(context: &Context, args: &SealsArgs) -> Result<Vec<v1::SealInfo>, CliError> {
+    let (client, limit) = (context.client()?, args.limit as usize);
+    let mut seals = client.seals(args.from, args.limit, context.deadline()).await?;
+    while let Some(last) = seals.last().filter(|_| seals.len() != limit) {
+        let page = client.seals(last.size.saturating_add(1), 0, context.deadline()).await?;
+        let Some(next) = page.first() else { break };
+        if seals.len() > limit {
+            warn(&format!("there are newer seals; pass --from {} or a larger --limit", next.size));
+            break;
+        }
+        seals.extend(page);
+        seals.truncate(limit);
+    }
+    Ok(seals)
+}
+
 pub async fn list(context: &Context, args: SealsArgs) -> Result<(), CliError> {
-    let seals = context.client()?.seals(args.from, args.limit, context.deadline()).await?;
+    let seals = read(context, &args).await?;
     let yes = |b: bool| if b { "yes" } else { "no" }.to_owned();
     let rows: Vec<Vec<String>> = seals
         .iter()
