@@ -119,7 +119,7 @@ async fn await_refusal(real: &RealCluster, message: &str) -> Status {
         if status.message().contains(message) {
             return status;
         }
-        assert!(!until.has_passed(), "{status}");
+        assert!(!until.has_passed() && metadata(&status, "assent-code") != "QUOTA_EXCEEDED", "{status}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
@@ -142,9 +142,11 @@ async fn a_leader_with_space_appends_nothing_that_its_full_followers_would_refus
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_refuses_nothing_before_it_has_applied_an_entry_of_its_term() {
+async fn a_new_leader_with_full_followers_names_them_and_answers_nothing_from_its_state() {
     let mut real = RealCluster::create("reserve-new-leader", |_| ()).await;
     real.make_leader(0).await;
+    let recorded = call(1);
+    real.agent(TENANT).evaluate(recorded.clone(), deadline()).await.unwrap();
     set_quota(&real, "requests_per_second", 0).await;
     real.make_leader(1).await;
     real.cluster.stop(2).await.unwrap();
@@ -152,7 +154,10 @@ async fn a_leader_refuses_nothing_before_it_has_applied_an_entry_of_its_term() {
     // This node votes but appends nothing, so the next leader cannot commit its first entry.
     set_reserve(&real, 2, 1 << 60);
     real.cluster.start(2).unwrap();
-    assert_eq!(metadata(&await_refusal(&real, "predecessor").await, "assent-code"), "NO_LEADER");
+    assert_eq!(metadata(&await_refusal(&real, "too many followers").await, "assent-code"), "DISK_FULL");
+    // A leader that has applied an entry of its term would answer this retry.
+    let retried = connect(&real, 0).await.evaluate(&token_of(TENANT), recorded).await.unwrap_err();
+    assert_eq!(retried.code(), tonic::Code::Unavailable, "{retried}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -86,9 +86,9 @@ impl Api {
         };
         // A ledger that may be stale answers nothing from its state.
         if let Err(stale) = self.node.gate().admit().and_then(|()| is_current.then_some(()).ok_or_else(behind)) {
-            // While all disks are full, a new leader may never commit its first entry, nor compare its ledger.
+            // While its disk or its quorum is full, a new leader may never commit its first entry, nor compare its ledger.
             let room = self.node.room();
-            let may_be_stuck = !room.has_reserve() || (!room.is_enough() && room.quorum_is_short());
+            let may_be_stuck = !room.has_reserve() || room.quorum_is_short();
             return Err(match obstacle {
                 Obstacle::Disk(error) if may_be_stuck && self.node.gate().held().is_none() => error,
                 _ => stale,
