@@ -94,7 +94,10 @@ pub async fn seal(context: &Context, _: SealArgs) -> Result<(), CliError> {
         }
     };
     if !is_cosigned(context, &client, answer.first_seq).await? {
-        warn("no quorum has cosigned the seal yet; `assent seals` shows when it has");
+        warn(&format!(
+            "no quorum has cosigned the seal yet; `assent seals` with --from {} shows when it has",
+            answer.first_seq + 1
+        ));
     }
     recorded(context, &answer, "sealed")
 }
