@@ -110,14 +110,11 @@ class Case(unittest.TestCase):
         self.seal(cluster, "mark-before")
         until("the backup has a copy", lambda: any(cluster.backups.glob("**/copies/*[0-9]")))
         keep(cluster, "before")
-        stop, copying = threading.Event(), threading.Event()
+        stop = threading.Event()
 
         def load() -> int:
             count = 0
             while not stop.is_set():
-                if copying.is_set():
-                    stop.wait(0.1)
-                    continue
                 self.decide(cluster, f"load-{count}")
                 count += 1
             return count
@@ -139,10 +136,7 @@ class Case(unittest.TestCase):
                 # The last node stays down, so the new key's first leader adds to a backup under the old key.
                 late.stop()
                 self.seal(cluster, "mark-during")
-                # Calls add files, and a slow machine cannot copy all of them between two seals.
-                copying.set()
                 keep(cluster, "during")
-                copying.clear()
                 too_early = cluster.keys / "new.key"
                 shutil.copy(key, too_early)
                 cluster.assent("keys", "rotate", "finish", too_early, "--save", cluster.keys / "unused.key")
@@ -201,23 +195,36 @@ def with_key(node: Node, key: Path, like: Node | None = None) -> Path:
 
 
 def keep(cluster: Cluster, name: str) -> None:
-    """Copies the archive and the backup as of one moment: again if the leader wrote or deleted a file meanwhile."""
+    """Copies the archive and the backup as of one moment.
 
-    def names() -> set[tuple[str, str]]:
+    The leader writes every second, and a whole copy can take longer than that, so each pass copies only what has changed.
+    """
+    kept = cluster.folder / name
+    copied: dict[str, tuple[int, int]] = {}
+
+    def versions() -> dict[str, tuple[int, int]]:
         walks = (os.walk(directory) for directory in (cluster.anchors, cluster.backups))
-        return {(parent, file) for walk in walks for parent, _, files in walk for file in files}
+        paths = (os.path.join(parent, file) for walk in walks for parent, _, files in walk for file in files)
+        stats = {path: os.stat(path) for path in paths}
+        return {path: (stat.st_size, stat.st_mtime_ns) for path, stat in stats.items()}
 
-    def copied() -> bool:
-        before = names()
-        shutil.rmtree(cluster.folder / name, ignore_errors=True)
+    def caught_up() -> bool:
         try:
-            for directory in (cluster.anchors, cluster.backups):
-                shutil.copytree(directory, cluster.folder / name / directory.name)
-        except shutil.Error:
+            current = versions()
+            for path in copied.keys() - current.keys():
+                (kept / os.path.relpath(path, cluster.folder)).unlink()
+                del copied[path]
+            for path, version in current.items() - copied.items():
+                target = kept / os.path.relpath(path, cluster.folder)
+                target.parent.mkdir(parents=True, exist_ok=True)
+                target.write_bytes(Path(path).read_bytes())
+                copied[path] = version
+            return versions() == copied
+        except FileNotFoundError:
+            # The leader renamed or deleted a listed file.
             return False
-        return names() == before
 
-    until("the backup is copied", copied)
+    until("the backup is copied", caught_up)
 
 
 def all_report(cluster: Cluster, text: str) -> None:
