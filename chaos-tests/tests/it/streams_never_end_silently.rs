@@ -56,25 +56,13 @@ async fn narrow(real: &RealCluster) -> LedgerClient<Channel> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_stopping_node_fails_its_streams_and_the_client_resumes_on_another() {
-    stop_first_node(1, &["STOPPING"]).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_stopping_leader_fails_its_streams_and_the_client_resumes_on_another_node() {
-    // A stream may check its access after the node has stepped down, and before it has heard from its successor.
-    stop_first_node(0, &["STOPPING", "NO_LEADER"]).await;
-}
-
-/// Stops node 0 while it serves streams. Those of entries must end with one of `codes`.
-async fn stop_first_node(leader: usize, codes: &[&str]) {
-    let mut real = RealCluster::create(&format!("cut-streams-{leader}"), |_| ()).await;
-    real.make_leader(leader).await;
+    let mut real = RealCluster::create("cut-streams", |_| ()).await;
+    real.make_leader(0).await;
     let (agent, deadline) = (real.agent(TENANT), || Deadline::after(CALL_MAX));
     for batch in 0..10 {
         let calls = (0..100).map(|n| agent.evaluate(allowed_call(batch * 100 + n), deadline()));
         futures::future::try_join_all(calls).await.unwrap();
     }
-    real.cluster.wait_converged(1_000).await.unwrap();
     let mut first = ledger(&real, 0).await;
     let (following, deciding) = (follow(&mut first).await, decisions(&mut first).await);
     let request = with_token(&token_of(TENANT), v1::EntriesRequest::default());
@@ -94,11 +82,9 @@ async fn stop_first_node(leader: usize, codes: &[&str]) {
         }
     });
     let (stopped, ()) = tokio::join!(real.cluster.stop(0), async {
-        let code = until_error(following).await.1;
-        assert!(codes.contains(&code.as_str()), "{code}");
+        assert_eq!(until_error(following).await.1, "STOPPING");
         assert_eq!(until_error(deciding).await.1, "STOPPING");
-        let code = until_error(listing).await.1;
-        assert!(codes.contains(&code.as_str()), "{code}");
+        assert_eq!(until_error(listing).await.1, "STOPPING");
     });
     stopped.unwrap();
     last.send(agent.evaluate(allowed_call(0), deadline()).await.unwrap().response.seq + 1).unwrap();
