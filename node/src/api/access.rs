@@ -29,7 +29,11 @@ impl Api {
     /// Fails unless this node has recently heard from a leader or, as the leader, from a majority.
     pub(super) fn check_leader_contact(&self) -> Result<(), ApiError> {
         let was_led = self.node.network().peers().led_within(self.node.config().raft.lately());
-        if was_led || self.node.leads_a_quorum() { Ok(()) } else { Err(ApiError::cut_off()) }
+        if was_led || self.node.leads_a_quorum() {
+            return Ok(());
+        }
+        // A stopping leader has no contact while it transfers leadership.
+        Err(if self.node.leaving() { ApiError::stopping() } else { ApiError::cut_off() })
     }
 
     /// Fails unless the token's credential is valid.
