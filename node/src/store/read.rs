@@ -277,12 +277,25 @@ impl Store {
 
     /// The end of every tenant's chain just before `before`, the system's included; those without an entry there are left out.
     pub fn tenant_heads_before(&self, before: Seq) -> Result<Vec<(TenantId, TenantHead)>> {
+        self.complete_tenant_heads(before, |_| None)
+    }
+
+    /// The same, without searching the index for the heads that the caller knows.
+    pub(super) fn complete_tenant_heads(
+        &self,
+        before: Seq,
+        known: impl Fn(&TenantId) -> Option<TenantHead>,
+    ) -> Result<Vec<(TenantId, TenantHead)>> {
         let view = self.view();
         let mut heads = Vec::new();
         for row in view.db.scan(Column::TenantHeads, &[], &[])? {
             let (key, value) = row?;
             let tenant = TenantId::new(String::from_utf8_lossy(&key));
             let tenant = tenant.map_err(|_| StoreError::Malformed("tenant"))?;
+            if let Some(head) = known(&tenant) {
+                heads.push((tenant, head));
+                continue;
+            }
             let head = decode_tenant_head(&value).map_err(|_| StoreError::Malformed("tenant head"))?;
             let count = entries_before(&view, &tenant, head.count, before)?;
             // Most chains have not grown since: their last hash is at hand.
@@ -323,17 +336,18 @@ fn first_tenant_entry(view: &Generation, tenant: &TenantId, seq: Seq) -> Result<
     entries_before(view, tenant, head.count, seq)
 }
 
-/// The same of a tenant with `count` entries: the newest is looked at first, then the chain is searched by halves, for positions ascend with it.
+/// The same of a tenant with `count` entries: an exponential search from the newest, because seals and streams ask for recent positions.
 fn entries_before(view: &Generation, tenant: &TenantId, count: u64, seq: Seq) -> Result<u64> {
-    let (mut low, mut high) = (0, count);
-    let mut middle = count.saturating_sub(1);
+    let (mut low, mut high, mut distance) = (0, count, 1u64);
     while low < high {
+        let middle = count.saturating_sub(distance).clamp(low + (high - low) / 2, high - 1);
         if tenant_entry(view, tenant, middle)? < seq {
             low = middle + 1;
         } else {
             high = middle;
         }
-        middle = low + (high - low) / 2;
+        // 1, 2, 6, 42, 1,806: an old position costs only a few more reads than a binary search.
+        distance = distance.saturating_mul(distance.saturating_add(1));
     }
     Ok(low)
 }

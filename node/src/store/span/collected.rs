@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use assent_kernel::machine::AppliedEntry;
 use assent_ledger::archive::{append_leaf, append_payload};
+use assent_ledger::chain::TenantHead;
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, leaf_hash};
-use assent_ledger::ids::{Seq, TenantId, TreeSize};
+use assent_ledger::ids::{Seq, TenantId, TenantSeq, TreeSize};
 
 use super::Fault;
 use crate::store::Store;
@@ -29,6 +30,8 @@ pub(crate) struct Collected {
 pub(crate) struct Share {
     pub(crate) bundle: Vec<u8>,
     pub(crate) payloads: Vec<u8>,
+    /// The end of its chain after these entries.
+    pub(crate) head: Option<TenantHead>,
 }
 
 impl Collected {
@@ -55,7 +58,7 @@ impl Collected {
 
     /// Adds the next entry as it was applied.
     pub(crate) fn add(&mut self, entry: &AppliedEntry) -> Result<(), Fault> {
-        self.add_leaf(&entry.tenant, &entry.leaf, entry.hash)?;
+        self.add_leaf(&entry.tenant, entry.tseq, &entry.leaf, entry.hash)?;
         entry.payloads.iter().try_for_each(|one| self.add_payload(&entry.tenant, &one.commitment, &one.ciphertext))
     }
 
@@ -71,7 +74,7 @@ impl Collected {
             }
             let view = EntryView::parse(leaf).map_err(|e| Fault::Entry(*seq, e))?;
             let tenant = TenantId::new(view.tenant)?;
-            self.add_leaf(&tenant, leaf, leaf_hash(leaf))?;
+            self.add_leaf(&tenant, view.tseq, leaf, leaf_hash(leaf))?;
             payloads.extend(view.payloads().map(|payload| (tenant.clone(), payload.commitment)));
             next = Seq(seq.0 + 1);
         }
@@ -88,10 +91,12 @@ impl Collected {
         Ok(next)
     }
 
-    fn add_leaf(&mut self, tenant: &TenantId, leaf: &[u8], hash: Hash) -> Result<(), Fault> {
+    fn add_leaf(&mut self, tenant: &TenantId, tseq: TenantSeq, leaf: &[u8], hash: Hash) -> Result<(), Fault> {
         self.hashes.push(hash);
         self.bytes += leaf.len();
-        Ok(append_leaf(&mut self.share(tenant).bundle, leaf)?)
+        let share = self.share(tenant);
+        share.head = Some(TenantHead { count: tseq.0.saturating_add(1), last: hash });
+        Ok(append_leaf(&mut share.bundle, leaf)?)
     }
 
     fn add_payload(&mut self, tenant: &TenantId, commitment: &Hash, ciphertext: &[u8]) -> Result<(), Fault> {
@@ -103,7 +108,7 @@ impl Collected {
         self.tenants.entry(tenant.clone()).or_insert_with(|| {
             let [bundle, payloads] = self.expected.get(tenant).copied().unwrap_or_default().map(|bytes| bytes * 5 / 4);
             // The payloads follow the bundle into its pack.
-            Share { bundle: Vec::with_capacity(bundle + payloads), payloads: Vec::with_capacity(payloads) }
+            Share { bundle: Vec::with_capacity(bundle + payloads), payloads: Vec::with_capacity(payloads), head: None }
         })
     }
 }
@@ -117,7 +122,7 @@ mod tests {
         let tenant = TenantId::new("acme").unwrap();
         let fill = |span: &mut Collected| {
             for _ in 0..100 {
-                span.add_leaf(&tenant, &[b'l'; 1_000], Hash::default()).unwrap();
+                span.add_leaf(&tenant, TenantSeq(0), &[b'l'; 1_000], Hash::default()).unwrap();
                 span.add_payload(&tenant, &Hash::default(), &[0; 500]).unwrap();
             }
         };
@@ -130,7 +135,7 @@ mod tests {
         let reserved = room(&mut second);
         fill(&mut second);
         assert_eq!(room(&mut second), reserved);
-        let Share { bundle, payloads } = second.share(&tenant);
+        let Share { bundle, payloads, .. } = second.share(&tenant);
         assert!(bundle.len() + payloads.len() <= bundle.capacity());
     }
 }

@@ -119,7 +119,7 @@ fn lay_out(
     layout: Layout,
     collected: Collected,
 ) -> Result<Option<SpanObjects>, Fault> {
-    let map = tenant_map(store, seal)?;
+    let map = tenant_map(store, seal, &collected)?;
     if map.root() != seal.tenant_map_root {
         return Err(Fault::MapRoot { built: map.root(), sealed: seal.tenant_map_root });
     }
@@ -200,7 +200,7 @@ type Objects = Vec<(SpanObject, Vec<u8>)>;
 /// The first layout's objects.
 fn per_tenant(leaves: Vec<u8>, shares: Shares, map: &TenantMap) -> Result<Objects, Fault> {
     let mut objects = vec![(SpanObject::Leaves, leaves)];
-    for (id, (_, Share { bundle, payloads })) in shares {
+    for (id, (_, Share { bundle, payloads, .. })) in shares {
         objects.push((SpanObject::TenantBundle(id), bundle));
         objects.extend((!payloads.is_empty()).then_some((SpanObject::TenantPayloads(id), payloads)));
     }
@@ -219,7 +219,7 @@ fn packed(leaves: Vec<u8>, mut shares: Shares, map: &TenantMap, names_all: bool)
     for leaf in map.leaves().filter(|_| names_all) {
         shares.entry(leaf.id).or_default();
     }
-    let unpacked = |(id, (days, Share { bundle, payloads }))| {
+    let unpacked = |(id, (days, Share { bundle, payloads, .. }))| {
         let head = map.get(&id).map(|leaf| TenantHead { count: leaf.count, last: leaf.last });
         Unpacked { id, head, days, bundle, payloads }
     };
@@ -239,10 +239,12 @@ fn id_of(store: &Store, tenant: &TenantId) -> Result<Hash, Fault> {
 }
 
 /// Every tenant's chain as it ended just before the seal leaf.
-fn tenant_map(store: &Store, seal: &SealRow) -> Result<TenantMap, Fault> {
+fn tenant_map(store: &Store, seal: &SealRow, span: &Collected) -> Result<TenantMap, Fault> {
     let before = Seq(seal.size.0.saturating_sub(1));
     let mut map = TenantMap::default();
-    for (tenant, head) in store.tenant_heads_before(before)? {
+    // The system's last entry in the span is the seal leaf itself.
+    let known = |tenant: &TenantId| span.tenants.get(tenant).filter(|_| !tenant.is_system())?.head;
+    for (tenant, head) in store.complete_tenant_heads(before, known)? {
         let id = id_of(store, &tenant)?;
         map.insert(TenantMapLeaf { id, count: head.count, last: head.last })?;
     }
