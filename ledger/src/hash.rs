@@ -4,6 +4,7 @@ mod turns;
 
 use core::fmt;
 use core::str::FromStr;
+use std::sync::OnceLock;
 
 use sha2::{Digest, Sha256};
 
@@ -86,8 +87,34 @@ pub(crate) fn hex_into(bytes: &[u8], digits: &mut [u8]) {
     }
 }
 
+/// An implementation of [`sha256`].
+pub type Sha256Function = fn(&[&[u8]]) -> Hash;
+
+/// It changes the speed of hashing and no result.
+static ACCELERATED: OnceLock<Sha256Function> = OnceLock::new();
+/// Shorter inputs do not repay the call into another library.
+const ACCELERATED_BYTES_MIN: usize = 512;
+
+/// Makes this process hash long inputs with a faster implementation, unless it already has one. Returns whether the implementation
+/// passed a comparison with the portable one; otherwise it is not used.
+pub fn accelerate(implementation: Sha256Function) -> bool {
+    let sample: [&[u8]; 2] = [b"sample", &[0xa5; ACCELERATED_BYTES_MIN]];
+    let is_correct = implementation(&sample) == portable(&sample);
+    if is_correct {
+        ACCELERATED.get_or_init(|| implementation);
+    }
+    is_correct
+}
+
 /// SHA-256 over the concatenation of `parts`.
 pub fn sha256(parts: &[&[u8]]) -> Hash {
+    match ACCELERATED.get() {
+        Some(accelerated) if parts.iter().any(|part| part.len() >= ACCELERATED_BYTES_MIN) => accelerated(parts),
+        _ => portable(parts),
+    }
+}
+
+fn portable(parts: &[&[u8]]) -> Hash {
     let mut hasher = Sha256::new();
     for part in parts {
         hasher.update(part);

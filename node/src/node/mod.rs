@@ -183,6 +183,7 @@ impl Node {
 
     /// The same with another clock than the system's: for tests that let time pass.
     pub async fn start_with_clock(config: Config, clock: Arc<dyn Clock>) -> Result<Arc<Node>, StartError> {
+        crate::support::digest::register();
         let identity = identity(&config)?;
         let shutdown = Shutdown::new(own_folder(&config.data_dir).await?);
         let (log_keys, storage_key) = key_files::load_at_start(&config.keys).await.map_err(failed)?;

@@ -4,6 +4,7 @@ pub mod cipher;
 pub mod clock;
 pub(crate) mod clock_guard;
 pub mod diagnosis;
+pub(crate) mod digest;
 pub mod files;
 pub mod open_files;
 pub mod pending_writes;
