@@ -72,7 +72,7 @@ impl core::error::Error for BundleError {}
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum LintKind {
-    /// A pattern over a URL that also admits hosts it was not written for.
+    /// A pattern over a URL that also admits hosts it was not written for, or a `\b` that misses its word.
     UnanchoredPattern = 1,
     /// A rule or capability that no declared tool can meet.
     MatchesNoTool = 2,

@@ -213,3 +213,19 @@ fn a_redaction_without_a_usable_pattern_is_named() {
     }
     assert_eq!(lints(r"{pattern: ['\b4[0-9]{15}\b', a]}"), []);
 }
+
+#[test]
+fn a_word_boundary_that_misses_its_word_is_reported_in_rules_conditions_and_rego() {
+    let head = "name: n\nversion: '1'\ntools: [{name: t, class: c, action: a, inputs: {text: {type: string}}}]\n";
+    for section in [
+        r"rules: [{id: r, decision: deny, match: {parameters: {text: {pattern: '\bWORD'}}}}]",
+        r#"rules: [{id: r, decision: deny, match: {}, condition: '!args.text.matches("\\bWORD")'}]"#,
+        r#"rego: {modules: [{file: p.rego, source: "package assent\ndecision := regex.match(`\\bWORD`, input.args.text)"}]}"#,
+    ] {
+        let warnings = ["password", "пароль"].map(|word| {
+            let bundle = compile(format!("{head}{section}\n").replace("WORD", word).as_bytes()).unwrap();
+            bundle.lint().iter().filter(|lint| lint.message.contains("ASCII-only")).count()
+        });
+        assert_eq!(warnings, [0, 1], "{section}");
+    }
+}

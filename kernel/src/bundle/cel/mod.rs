@@ -17,7 +17,7 @@ use super::call::Call;
 use super::error::{BundleErrorKind, Diagnostics};
 use super::facts::Situation;
 use super::fields::text;
-use super::pattern::{Pattern, Patterns};
+use super::pattern::{Pattern, Patterns, lint_boundaries};
 use super::source::Node;
 use super::work::Work;
 use crate::reason::ReasonCode;
@@ -189,7 +189,16 @@ impl Cel {
             parse::parse(source, patterns).and_then(|root| check::check(&root).map(|()| root))
         };
         match parsed {
-            Ok(root) => Some(Cel { root }),
+            Ok(root) => {
+                let mut open = vec![&root];
+                while let Some(expr) = open.pop() {
+                    if let Kind::Matches(_, pattern) = &expr.kind {
+                        lint_boundaries(pattern.as_str(), node.at, d);
+                    }
+                    open.extend(expr.parts());
+                }
+                Some(Cel { root })
+            }
             Err(fault) => {
                 let at = node.position_within(fault.at);
                 d.error_hint(at, BundleErrorKind::InvalidValue, fault.message, &fault.hint);

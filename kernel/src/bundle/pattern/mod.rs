@@ -4,6 +4,7 @@
 //! nothing. What would need too large a table is walked place by place instead, and pays for each place.
 
 mod automaton;
+mod boundary_lint;
 mod lint;
 mod packed;
 mod path_lint;
@@ -24,6 +25,7 @@ use super::meaning::Meaning;
 use super::source::Node;
 
 pub(super) use automaton::Pattern;
+pub(super) use boundary_lint::lint_boundaries;
 pub(super) use lint::{is_url_argument, leaves_host_open};
 pub(super) use path_lint::escapable_path;
 pub use shared::SharedPatterns;
@@ -85,7 +87,13 @@ impl Patterns {
     pub(super) fn compile(&mut self, node: &Node, d: &mut Diagnostics) -> Option<Pattern> {
         let source = text(node, "a pattern", d)?;
         match self.compile_text(source) {
-            Ok(pattern) => Some(pattern),
+            Ok(pattern) => {
+                // Only a policy has warnings, and a decision does not pay for them.
+                if self.most == PATTERNS_MAX {
+                    lint_boundaries(source, node.at, d);
+                }
+                Some(pattern)
+            }
             Err((message, Some(hint))) => {
                 d.error_hint(node.at, BundleErrorKind::InvalidValue, message, hint);
                 None

@@ -10,6 +10,7 @@ use super::survey::{BuiltinUse, Survey};
 use super::{RegoPolicy, glob, members, re2};
 use crate::bundle::error::{Diagnostics, LintKind, Position, nearest_hint};
 use crate::bundle::limits::ERRORS_MAX;
+use crate::bundle::pattern::lint_boundaries;
 use crate::bundle::tool::Tool;
 
 type Tools = BTreeMap<Arc<str>, Tool>;
@@ -67,6 +68,7 @@ pub(super) fn lint(policy: &RegoPolicy, survey: &Survey, tools: &Tools, at: Posi
         );
         d.lint(at, LintKind::RegoDifference, message);
     }
+    policy.programs.patterns.sources().for_each(|pattern| lint_boundaries(pattern, at, d));
     lint_calls(policy, survey, at, d);
 }
 

@@ -33,6 +33,11 @@ impl Written {
         Written { patterns: compiled, bytes: patterns.bytes(), is_re2 }
     }
 
+    /// Their texts as they were compiled.
+    pub(super) fn sources(&self) -> impl Iterator<Item = &str> {
+        self.patterns.values().map(Pattern::as_str)
+    }
+
     /// How many bytes they take.
     pub(super) const fn bytes(&self) -> usize {
         self.bytes
