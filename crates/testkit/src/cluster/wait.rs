@@ -124,6 +124,32 @@ impl Cluster {
         }
     }
 
+    /// Waits until a node has `size` entries. The timeout restarts whenever it gains one, because a backlog takes longer on a busy machine.
+    pub async fn wait_caught_up(&mut self, index: usize, size: u64) -> Result<()> {
+        let client = self.client()?;
+        let what = format!("{} to advance towards size {size}", self.node(index)?.name);
+        let (mut wait, mut reached) = (Wait::new(what, self.patience), 0);
+        loop {
+            match self.info_with(&client, index).await {
+                Ok(info) if info.size >= size => return Ok(()),
+                Ok(info) if info.fenced => return Err(self.fenced(index, &info)),
+                Ok(info) => {
+                    if info.size > reached {
+                        (wait.deadline, reached) = (Instant::now() + wait.limit, info.size);
+                    }
+                    wait.saw(format!("size {}", info.size));
+                }
+                Err(error) => wait.saw(error),
+            }
+            wait.pause(self).await?;
+        }
+    }
+
+    fn fenced(&self, index: usize, info: &ClusterInfoResponse) -> HarnessError {
+        let name = self.node(index).map_or(&info.node_id, |node| &node.name);
+        HarnessError::new(format!("node {name} has fenced itself: {}", info.fence_reason))
+    }
+
     /// Waits until every running node has the same size, root and state digest, at least `size`; gives what they say.
     ///
     /// A node that is fenced is an error at once: it never converges.
@@ -134,8 +160,7 @@ impl Cluster {
             match self.infos_with(&client).await {
                 Ok(infos) => {
                     if let Some((index, info)) = infos.iter().find(|(_, info)| info.fenced) {
-                        let name = &self.node(*index)?.name;
-                        return Err(HarnessError::new(format!("node {name} has fenced itself: {}", info.fence_reason)));
+                        return Err(self.fenced(*index, info));
                     }
                     if converged(&infos, size) {
                         return Ok(infos);
@@ -180,6 +205,7 @@ fn converged(infos: &[(usize, ClusterInfoResponse)], size: u64) -> bool {
 /// A bounded wait that remembers what it saw last.
 pub(super) struct Wait {
     what: String,
+    started: Instant,
     deadline: Instant,
     limit: Duration,
     seen: String,
@@ -187,7 +213,8 @@ pub(super) struct Wait {
 
 impl Wait {
     pub(super) fn new(what: impl Into<String>, limit: Duration) -> Self {
-        Wait { what: what.into(), deadline: Instant::now() + limit, limit, seen: "nothing".to_owned() }
+        let started = Instant::now();
+        Wait { what: what.into(), started, deadline: started + limit, limit, seen: "nothing".to_owned() }
     }
 
     pub(super) fn saw(&mut self, what: impl core::fmt::Display) {
@@ -216,8 +243,7 @@ impl Wait {
                 logs.join(", ")
             )));
         }
-        let waited = self.limit.saturating_sub(self.deadline.saturating_duration_since(Instant::now()));
-        sleep((waited / 4).clamp(PAUSE_MIN, PAUSE_MAX)).await;
+        sleep((self.started.elapsed() / 4).clamp(PAUSE_MIN, PAUSE_MAX)).await;
         Ok(())
     }
 }

@@ -190,6 +190,10 @@ impl Demo {
         self.screen.step("Checking that the three nodes have identical ledgers and state");
         let least = outcome.acknowledged.iter().map(|a| a.seq + 1).max().unwrap_or(0);
         let begun = Instant::now();
+        // The restarted node has missed 30 % of the calls.
+        for index in self.cluster.running() {
+            self.cluster.wait_caught_up(index, least).await?;
+        }
         let infos = self.cluster.wait_converged(least).await?;
         for (index, info) in &infos {
             let name = &self.cluster.node(*index)?.name;
