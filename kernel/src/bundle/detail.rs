@@ -5,7 +5,7 @@ use std::borrow::Cow;
 
 use super::call::at;
 use super::compiled::CompiledBundle;
-use super::condition::{Check, Scratch};
+use super::condition::{Check, Condition, Scratch};
 use super::contract::{Contract, Test};
 use super::inputs::ArgumentError;
 use super::layers::RuntimeRules;
@@ -112,7 +112,15 @@ impl DeniedCall<'_> {
         if has(ReasonCode::PolicyError) && rule.condition.is_some() {
             return Some(format!("the condition of {id} could not be evaluated for these arguments"));
         }
-        (rule.verdict == Verdict::Deny).then(|| denying(rule, args, memo))
+        let said = (rule.verdict == Verdict::Deny).then(|| denying(rule, args, memo))?;
+        // A decision does not record whether the budget ran out before this rule or after it.
+        let mut conditions = rule.parameters.iter().flat_map(|parameter| &parameter.conditions);
+        if has(ReasonCode::PolicyBudget)
+            && (rule.condition.is_some() || conditions.any(|it| matches!(it, Condition::Matches(_))))
+        {
+            return Some(format!("the policy's work budget ran out, so this rule may apply without a match: {said}"));
+        }
+        Some(said)
     }
 
     /// What the call lacks, for a code that comes without a rule's id.

@@ -67,8 +67,10 @@ impl CompiledBundle {
         let own = call.tool.rules.iter().filter_map(|position| at(&self.rules, *position));
         for rule in first.chain(own) {
             let (id, line) = (&rule.id, rule.at.line);
-            let matched = rule.matches(call, &facts.situation(), &Scratch::new(&Work::default()));
+            let work = Work::default();
+            let matched = rule.matches(call, &facts.situation(), &Scratch::new(&work));
             let (does, verdict) = match matched {
+                _ if work.is_exhausted() => ("exhausts the work budget", Verdict::Deny),
                 Ok(false) => {
                     lines.push(format!("rule {id} (line {line}): does not match"));
                     continue;

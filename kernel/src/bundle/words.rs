@@ -1,6 +1,7 @@
 //! A policy's conditions in words, for the detail of a denial. Each phrase completes "the argument is …".
 
 use super::condition::{Condition, NumberTest, Order, Values};
+use super::limits::PATTERN_INPUT_BYTES_MAX;
 use super::pattern::Pattern;
 use crate::value::Value;
 
@@ -27,6 +28,7 @@ pub(super) fn comparable(condition: &Condition) -> String {
     match condition {
         Condition::HostIn(_) => "a URL with an unambiguous host".to_owned(),
         Condition::Within(_) => "an absolute path without backslashes or encoded characters".to_owned(),
+        Condition::Matches(_) => format!("a string of at most {} KiB", PATTERN_INPUT_BYTES_MAX / 1024),
         _ => format!("a {}", condition.types().join(" or ")),
     }
 }

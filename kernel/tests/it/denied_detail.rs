@@ -78,6 +78,26 @@ rules:
     }
 }
 
+#[test]
+fn a_pattern_that_was_not_searched_is_not_reported_as_a_match() {
+    let prose = "some ordinary prose ".repeat(3_000);
+    let decide = |boundary: &str, text: &str| {
+        let pattern = format!("pattern: '(?i)(^|{boundary})(secret|password|café|été|пароль)({boundary}|$)'");
+        let bundle = compile(BUNDLE.replace("in: [me]", &pattern).as_bytes()).unwrap();
+        let inputs = format!(r#"{{"cents": 5, "to": "{text}"}}"#);
+        let args = value::parse_object(inputs.as_bytes()).unwrap();
+        let outcome =
+            bundle.evaluate_with(&Call { subject: "s", tool: bundle.tool("refund").unwrap(), args: &args }, &NoFacts);
+        let rules: Vec<String> = outcome.rules.iter().map(ToString::to_string).collect();
+        detail(Some(&bundle), "refund", inputs.as_bytes(), &outcome.codes, &rules)
+    };
+    assert!(decide(r"\W", &prose).unwrap().contains("work budget"));
+    // The boundary that the linter recommends.
+    assert_eq!(decide("[^a-zà-ÿа-яё]", &prose), None);
+    assert!(decide("[^a-zà-ÿа-яё]", "«Пароль»").unwrap().starts_with("own: Nobody"));
+    assert!(decide("[^a-zà-ÿа-яё]", &prose.repeat(2)).unwrap().contains("at most 64 KiB"));
+}
+
 const BOUNDED: &str = r#"
 name: bounded
 version: "1"

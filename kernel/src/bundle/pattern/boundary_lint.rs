@@ -12,15 +12,19 @@ pub(in crate::bundle) fn lint_boundaries(pattern: &str, at: Position, d: &mut Di
     if misses_words(pattern) {
         let message = format!(
             "`\\b` is ASCII-only, so `{pattern}` misses words that start or end with another letter; \
-             write `(^|\\W)` before the word and `(\\W|$)` after it, or no boundary in a script without spaces"
+             name the alphabet instead, as in `(?i)(^|[^a-zà-ÿ])café([^a-zà-ÿ]|$)`, or use no boundary in a script without spaces"
         );
         d.lint(at, LintKind::UnanchoredPattern, message);
     }
 }
 
 fn misses_words(pattern: &str) -> bool {
-    ["\\b", "\\<", "\\>"].iter().any(|boundary| pattern.contains(boundary))
-        && Parser::new().parse(pattern).is_ok_and(|ast| has_boundary_at_letter(&ast))
+    if !["\\b", "\\<", "\\>"].iter().any(|boundary| pattern.contains(boundary)) {
+        return false;
+    }
+    // In a pattern with such letters, `\w` is meant to match them too.
+    let word = if pattern.chars().any(is_letter) { r"\pL" } else { r"\w" };
+    Parser::new().parse(&pattern.replace(r"\w", word)).is_ok_and(|ast| has_boundary_at_letter(&ast))
 }
 
 fn has_boundary_at_letter(ast: &Ast) -> bool {
@@ -49,9 +53,18 @@ fn is_ascii_word(ast: &Ast) -> bool {
         Ast::Literal(literal) => literal.c.is_ascii_alphanumeric(),
         Ast::ClassPerl(class) => class.kind == ClassPerlKind::Digit && !class.negated,
         Ast::ClassBracketed(class) if !class.negated => {
-            matches!(&class.kind, ClassSet::Item(ClassSetItem::Range(range)) if range.end.c.is_ascii_alphanumeric())
+            matches!(&class.kind, ClassSet::Item(item) if is_ascii_range(item))
         }
+        Ast::Group(group) => is_ascii_word(&group.ast),
         Ast::Repetition(repetition) => !is_optional(ast) && is_ascii_word(&repetition.ast),
+        _ => false,
+    }
+}
+
+fn is_ascii_range(item: &ClassSetItem) -> bool {
+    match item {
+        ClassSetItem::Range(range) => range.end.c.is_ascii_alphanumeric(),
+        ClassSetItem::Union(union) => union.items.iter().all(is_ascii_range),
         _ => false,
     }
 }
@@ -117,10 +130,9 @@ mod tests {
 
     #[test]
     fn only_a_boundary_next_to_another_letter_is_reported() {
-        let missing = r"\bпароль café\b \bcafés?\b \b(?i)é \b(password|密码)\b a|(\b[a-zа-я]+)+ \p{Greek}+\b \<\xe9";
+        let missing = r"\bпароль café\b \bcafés?\b \b(?i)é \b(password|密码)\b a|(\b[a-zа-я]+)+ \p{Greek}+\b \<\xe9 \b\w+ость é\s\w+\b";
         missing.split(' ').for_each(|pattern| assert!(misses_words(pattern), "{pattern}"));
-        let sound =
-            r"\bcontraseña\b \bcafé \b\d+\b€ \b\w+\b \\bé ^é$|\ba \b[^é] \b\p{P} é\ba [0-9]+\b元 (^|\W)пароль(\W|$)";
+        let sound = r"\bcontraseña\b \bcafé \b\d+\b€ \b\w+\b \\bé ^é$|\ba \b[^é] \b\p{P} é\ba [0-9]+\b元 (\d+)\b元 [a-zA-Z]\b元 (^|\W)пароль(\W|$)";
         sound.split(' ').for_each(|pattern| assert!(!misses_words(pattern), "{pattern}"));
     }
 }
