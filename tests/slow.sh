@@ -9,7 +9,7 @@ set -euo pipefail
 
 # The suites of one line run in order, because some share directories. With JOBS, the lines run concurrently.
 SUITES=(
-    storage
+    'storage lifecycle'
     'alerts mixed-versions chaos image kubernetes'
     'doors mcp-servers tracing siem agentdojo full-disk compat fuzz'
     'frameworks-typescript frameworks-typescript-oldest frameworks-python frameworks-python-oldest packages keys'
@@ -110,6 +110,7 @@ case $1 in
         ;;
     image | kubernetes) "$1" ;;
     keys) tests/keys/check.sh "$target/s3" "$debug" ;;
+    lifecycle) tests/s3/check.sh "$target/s3" "$debug" lifecycle ;;
     mcp-servers)
         tests/mcp-servers/check.sh "$target/mcp-servers" "$debug"
         tests/mcp-servers/check.sh "$target/mcp-servers" "$debug" --first-minutes
