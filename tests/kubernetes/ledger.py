@@ -27,7 +27,7 @@ class Ledger:
         self.pods = [f"{name}-{number}" for number in range(NODES)]
         self.service = f"{name}.{name}.svc.cluster.local"
         self._peers = f"{name}-peers.{name}.svc.cluster.local"
-        self._values: dict[str, Any] = {}
+        self.values: dict[str, Any] = {}
 
     # --- Keys and certificates ----------------------------------------------------------------------------------------------------------
 
@@ -92,7 +92,7 @@ class Ledger:
             "anchor": {"storageClass": "shared"},
             # The machine is shared by all hosts of the cluster.
             "resources": {"requests": {"cpu": "100m", "memory": "256Mi"}, "limits": {"memory": "2Gi"}},
-            **self._values,
+            **self.values,
             **more,
         }
         file = self.folder / "values.yaml"
@@ -105,7 +105,7 @@ class Ledger:
         spec = {"storageClassName": "shared", "accessModes": ["ReadWriteMany"], "resources": room}
         metadata = {"name": "backups", "namespace": self.name}
         self.cluster.apply({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": spec})
-        self._values = {"backup": {"claim": "backups"}, "settings": {"backup": {"copy_hours": 6}}}
+        self.values = {"backup": {"claim": "backups"}, "settings": {"backup": {"copy_hours": 6}}}
 
     def follow_guide(self, heading: str) -> None:
         """Runs the commands of a section of the guide, unchanged, in a directory with the files that they name."""
@@ -122,6 +122,16 @@ class Ledger:
         before += f"kubectl config set-context --current --namespace {self.name}\n"
         shell = ("timeout", "15m", "bash", "-euxo", "pipefail", "-c", before + commands, "guide")
         self.cluster.run(*shell, desk, self.programs, self.folder / "client.toml")
+
+    def run_job(self, name: str) -> str:
+        """Runs one of the release's CronJobs now, and returns its log."""
+        self.kubectl("create", "job", name, f"--from=cronjob/{self.name}-{name}")
+        result = until(f"end of the {name}", lambda: {"succeeded", "failed"} & set(self.get("job", name)["status"]))
+        log = self.kubectl("logs", f"job/{name}")
+        if "failed" in result:
+            raise Failure(f"the {name} failed: {log}")
+        self.kubectl("delete", "job", name)
+        return log
 
     def uninstall(self) -> None:
         self.cluster.run("helm", "uninstall", self.name, "--namespace", self.name, "--wait")
@@ -232,7 +242,7 @@ class Ledger:
         # A line that is being written is the next check's.
         receipts.write_text(text[: text.rfind("\n") + 1])
         size = max(int(node["size"]) for node in self.nodes())
-        until("seal", lambda: self._anchored() >= size)
+        until("seal", lambda: self.anchored() >= size)
         archive = self.volume(f"{self.name}-anchors")
         trusted = ("--root-key", self.folder / "keys/root.pub")
         told = run(self.programs / "assent-verify", archive, *trusted, "--receipt", receipts, "--json")
@@ -241,5 +251,5 @@ class Ledger:
             raise Failure(f"of {held['given']} receipts the archive has {held['confirmed']}")
         return int(held["given"])
 
-    def _anchored(self) -> int:
+    def anchored(self) -> int:
         return max(int(node["last_anchored_size"]) for node in self.nodes())

@@ -11,6 +11,7 @@ against the archive; what is printed is how long nobody got an answer meanwhile.
 from __future__ import annotations
 
 import json
+import re
 import shutil
 import signal
 import subprocess
@@ -23,6 +24,7 @@ from itertools import pairwise
 from pathlib import Path
 
 from cluster import HERE, Cluster, Failure, until
+from console import Console
 from ledger import NODES_MAX, Ledger
 
 
@@ -67,7 +69,7 @@ class Scenario:
     """What happens to a ledger, each step as an operator does it."""
 
     def __init__(self, ledger: Ledger, image: str) -> None:
-        self.ledger, self.image = ledger, image
+        self.ledger, self.image, self.console = ledger, image, Console(ledger)
         self._load: Load | None = None
 
     @contextmanager
@@ -136,6 +138,26 @@ class Scenario:
         with self.step(f"upgrade to {self.image}"):
             self.ledger.helm("upgrade", self.image)
             self.ledger.rolled_out()
+
+    def enable_console(self) -> None:
+        with self.step("enable the console and the rehearsal"):
+            self.console.prepare()
+            # The test starts the jobs itself.
+            self.ledger.values["rehearsal"] = {"schedule": "0 0 29 2 *"}
+            self.ledger.helm("upgrade", self.image)
+            self.ledger.rolled_out()
+
+    def open_console(self) -> None:
+        with self.step("find a new call in the console"):
+            self.console.check()
+
+    def rehearse(self) -> None:
+        with self.step("rehearse a restore"):
+            anchored = self.ledger.anchored()
+            log = self.ledger.run_job("rehearsal")
+            restored = re.search(r"(\d+) entries, root", log)
+            if not restored or int(restored[1]) < anchored:
+                raise Failure(f"the rehearsal did not restore the {anchored} anchored entries: {log}")
 
     def crash(self) -> None:
         with self.step("kill the leader's process"):
@@ -213,6 +235,9 @@ def run(cluster: Cluster, image: Path, programs: Path, first: Path, first_progra
     fleet = Scenario(Ledger(cluster, programs, "fleet"), name_of(image))
     fleet.install()
     fleet.begin()
+    fleet.enable_console()
+    fleet.open_console()
+    fleet.rehearse()
     fleet.crash()
     fleet.lose_the_leader()
     fleet.lose_a_volume()
@@ -224,6 +249,8 @@ def run(cluster: Cluster, image: Path, programs: Path, first: Path, first_progra
     fleet.rest()
     fleet.restore()
     fleet.go_on()
+    fleet.open_console()
+    fleet.rehearse()
     fleet.lose_the_leader()
     fleet.rest()
 

@@ -71,7 +71,7 @@ metadata: {name: $class, annotations: {storageclass.kubernetes.io/is-default-cla
 provisioner: kubernetes.io/no-provisioner
 volumeBindingMode: WaitForFirstConsumer
 END
-        for number in {1..16}; do
+        for number in {1..24}; do
             mkdir -p "$folder/volumes/$class-$number"
             cat <<END
 ---
