@@ -107,7 +107,10 @@ class Nemesis(LifecycleCluster):
         return respond
 
     def refusal(self):
-        return self.program("assent", "--deadline=3", "--token-file=acme.token", "evaluate", "--tool=x", code=None)
+        evaluate = ("evaluate", "--tool=mail.send", "--receipt-out=unexpected")
+        output = self.program("assent", "--deadline=3", "--token-file=acme.token", *evaluate, code=None)
+        self.assertFalse((self.folder / "unexpected").exists(), output)
+        return output
 
     # --- Events ----------------------------------------------------------------------------------------------------------
 

@@ -27,7 +27,6 @@ class LifecycleCluster(BackupCase):
         # Clients read the true time from the calendar. Each node has a clock of its own.
         self.enterContext(mock.patch.dict(os.environ, LD_PRELOAD=str(library), CLOCK_SHIFT_FILE=str(self.calendar)))
         self.day = self.lineage = 0
-        self.backup_url = str(self.cluster.backups)
         self.cluster.anchor += PRUNING + SHORT_DEADLINE
         self.cluster.create()
 
