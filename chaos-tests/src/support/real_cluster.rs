@@ -101,6 +101,14 @@ impl RealCluster {
         client.with_trust(self.cluster.trust().unwrap())
     }
 
+    /// An agent that makes one attempt. With retries, the deadline may interrupt the last one, whose outcome is then unknown.
+    pub fn agent_without_retries(&self, tenant: &str) -> Client {
+        let mut config = self.cluster.sdk_config(&self.token_file(tenant), Some(tenant)).unwrap();
+        (config.retry.connect_max, config.retry.attempt_max) = (CALL_MAX, CALL_MAX);
+        (config.retry.pause_first, config.retry.pause_longest) = (CALL_MAX * 4, CALL_MAX * 4);
+        Client::new(config).unwrap()
+    }
+
     /// Starts agents that ask one call after the other.
     pub fn load(&self, agents: usize) -> Load {
         let load = Load::default();

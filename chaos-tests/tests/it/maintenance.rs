@@ -160,7 +160,7 @@ async fn a_span_is_sealed_by_size_and_refuses_only_the_flood_while_no_seal_is_co
     for _ in 0..101 {
         large_step(&agent).await.unwrap();
     }
-    let refused = large_step(&agent).await.unwrap_err();
+    let refused = large_step(&real.agent_without_retries(TENANT)).await.unwrap_err();
     assert!(matches!(&refused, ClientError::NotAccepted { code, .. } if code == "SPAN_FULL"), "{refused}");
     let decision = real.agent("quiet").evaluate(allowed_call(1), Deadline::after(CALL_MAX)).await.unwrap();
 

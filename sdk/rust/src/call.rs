@@ -93,6 +93,7 @@ where
     let mut backoff = backoff(endpoints.policy());
     let mut limit = AttemptTimeout::new(endpoints.policy());
     let mut may_exchange_again = endpoints.exchanges();
+    let mut previous: Option<Failure> = None;
     loop {
         let failure = match attempt(endpoints, deadline, &mut limit, message.clone(), &send).await {
             Ok(answer) => return Ok(answer),
@@ -105,8 +106,11 @@ where
         let again = !matches!((&kind, failure.effect), (_, Effect::Refused) | (Kind::Once, Effect::Unknown));
         let pause = failure.pause(&mut backoff);
         if !again || deadline.remaining() <= pause {
-            return Err(history.give_up(&kind, failure));
+            // If the deadline left no time to connect, the previous response says why the call failed.
+            let is_cut_short = failure.is_unreachable() && deadline.has_passed();
+            return Err(history.give_up(&kind, previous.filter(|_| is_cut_short).unwrap_or(failure)));
         }
+        previous = failure.answered.then_some(failure);
         tokio::time::sleep(pause).await;
     }
 }

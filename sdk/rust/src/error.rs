@@ -152,6 +152,11 @@ impl Failure {
         Failure { effect: Effect::Refused, code, message, retry_after: Duration::ZERO, answered: false }
     }
 
+    /// Whether no connection came up.
+    pub(crate) fn is_unreachable(&self) -> bool {
+        self.code == "UNREACHABLE"
+    }
+
     /// Whether the node refused the bearer token.
     pub(crate) fn is_about_credential(&self) -> bool {
         matches!(self.code.as_str(), "UNAUTHENTICATED" | "CREDENTIAL_NOT_VALID")

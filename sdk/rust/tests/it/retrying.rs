@@ -102,6 +102,16 @@ async fn nobody_there_is_not_accepted() {
 }
 
 #[tokio::test]
+async fn a_deadline_during_a_reconnect_does_not_hide_the_previous_response() {
+    let (pki, double) = one([Step::Fail(Code::Unavailable, Some("not-accepted"), "SPAN_FULL")]).await;
+    let silent = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let mut config = pki.config(&[&double.address, &silent.local_addr().unwrap().to_string()]);
+    config.retry.connect_max = Duration::from_secs(60);
+    let error = assent_sdk::Client::new(config).unwrap().evaluate(request("mail"), soon()).await.unwrap_err();
+    assert!(matches!(&error, ClientError::NotAccepted { code, attempts: 2, .. } if code == "SPAN_FULL"), "{error}");
+}
+
+#[tokio::test]
 async fn a_stranger_to_the_authority_reaches_nobody() {
     let (_, double) = one([]).await;
     let error = Pki::new().client(&[&double.address]).evaluate(request("mail"), soon()).await.unwrap_err();
