@@ -244,7 +244,8 @@ async fn a_rotation_at_the_credentials_quota_names_a_way_that_works() {
     let new = "{name: a2, role: agent, subject: a, token_file: keys/a2.token}";
     git.write("one.yaml", &format!("tenants: {{one: {{credentials: [{old}, {new}]}}}}"));
     let apply = "--token-file git/keys/admin.token apply -f git";
-    git.expect(apply, 1, &["must first be revoked", "`assent credential revoke`"]).await;
+    // Retries come each second. The latencies of many would add up until the deadline interrupts the last one.
+    git.expect(&format!("--deadline 5 {apply}"), 1, &["must first be revoked", "`assent credential revoke`"]).await;
     git.expect("--token-file git/keys/admin.token credential revoke --tenant one --name a", 0, &[]).await;
     git.expect(apply, 0, &["1 change applied"]).await;
     git.ping("a2", "prod", 0).await;

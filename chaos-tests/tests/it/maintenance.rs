@@ -26,6 +26,8 @@ fn set_erasure_deadline(real: &RealCluster, node: usize, minutes: u32) {
 }
 
 async fn erase_a_payload(real: &RealCluster) {
+    // A node purges without delay what its first check finds, one second after the start.
+    tokio::time::sleep(std::time::Duration::from_secs(3)).await;
     let decision = real.agent(TENANT).evaluate(allowed_call(0), Deadline::after(CALL_MAX)).await.unwrap();
     let receipt = decision.receipt.unwrap();
     let payload = EntryView::parse(receipt.leaf()).unwrap().payloads().next().unwrap();

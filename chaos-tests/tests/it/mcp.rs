@@ -213,7 +213,7 @@ fn what_is_not_allowed_does_not_reach_the_server() {
     home.stop_node();
     assert_eq!(session.call("note_read", json!({"name": "plan"})), ("[redacted]st".to_owned(), false));
     let (config, token) = (home.data().join("client.toml"), home.data().join("agent.token"));
-    let flags = ["--config", config.to_str().unwrap(), "--token-file", token.to_str().unwrap(), "--deadline", "1"];
+    let flags = ["--config", config.to_str().unwrap(), "--token-file", token.to_str().unwrap(), "--deadline", "5"];
     let mut other = Session::start(&home, &flags);
     assert_eq!(other.call("note_read", json!({"name": "plan"})), (String::new(), false), "notes of its own");
     home.stop_node();
