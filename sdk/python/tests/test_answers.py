@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import time
 from dataclasses import replace
+from types import SimpleNamespace
 from typing import Any
 
 import httpx
@@ -100,6 +101,30 @@ def test_an_output_that_is_refused_is_recorded_by_its_digest() -> None:
 def test_the_reason_is_that_of_the_last_attempt_that_was_made() -> None:
     with pytest.raises(Undecided, match="refused"):
         drive(ask("/v1/evaluate", {}, 0.3), httpx.ConnectError("refused"), httpx.PoolTimeout("too many"))
+
+
+@pytest.mark.parametrize(
+    ("errors", "ends_at", "code"),
+    [
+        ([httpx.ConnectTimeout], 60, "NO_LEADER"),
+        ([httpx.ConnectTimeout], 59.999, "UNREACHABLE"),
+        ([httpx.ReadTimeout], 60, "NO_ANSWER"),
+        ([httpx.ReadError, httpx.ConnectTimeout], 60, "UNREACHABLE"),
+    ],
+)
+def test_a_refusal_is_reported_if_no_time_is_left_to_reconnect(
+    monkeypatch: pytest.MonkeyPatch, errors: list[type[Exception]], ends_at: float, code: str
+) -> None:
+    clock = SimpleNamespace(monotonic=lambda: 0)
+    monkeypatch.setattr("assent_ledger.asking.time", clock)
+    steps = ask("/v1/evaluate", {}, 60)
+    next(steps)
+    steps.send(Reply(503, b"", problem("not-accepted")))
+    for error in errors[:-1]:
+        steps.throw(error("injected"))
+    clock.monotonic = lambda: ends_at
+    with pytest.raises(Undecided, match=code):
+        steps.throw(errors[-1]("injected"))
 
 
 @pytest.mark.parametrize("address", ["127.0.0.1:https", "127.0.0.1:77777", "127.0.0.1:0", "a/b:1", "a b:1", ""])

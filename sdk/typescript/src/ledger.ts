@@ -233,6 +233,7 @@ export class Ledger {
     if (this.#precondition && DECIDED.test(path)) await this.#precondition(this);
     let until = Date.now() + patience * this.#deadlineMs;
     let [inDoubt, waits, behind, timeoutFactor] = [false, 0, 0, 1];
+    let previous: Failure | undefined;
     for (let pause = PAUSE_FIRST_MS; ; pause = Math.min(2 * pause, PAUSE_LONGEST_MS)) {
       // A request that may have been recorded cannot be withdrawn.
       if (inDoubt && request.method === "POST") request = { ...request, cancel: undefined, isAlone: true };
@@ -256,11 +257,13 @@ export class Ledger {
           timeoutFactor = Math.min(2 * timeoutFactor, TIMEOUT_FACTOR_MAX);
         }
         if (failure.write === "refused" || behind >= behindMax || Date.now() + wait >= until) {
+          // If the deadline left no time to connect, the previous response says why the call failed.
+          const isCutShort = failure.cause instanceof NoResponse && failure.cause.cause.name === "TimeoutError";
+          const { code, message, cause } = (isCutShort && failure.write === "not-accepted" && previous) || failure;
           // A refusal says nothing about the attempts before it.
-          throw new NotDecided(failure.code, inDoubt ? "outcome-unknown" : failure.write, failure.message, {
-            cause: failure.cause,
-          });
+          throw new NotDecided(code, inDoubt ? "outcome-unknown" : failure.write, message, { cause });
         }
+        previous = failure.cause ? undefined : failure;
         waits = wait;
       } finally {
         turns.leave();
