@@ -104,7 +104,7 @@ async fn a_full_disk_stops_no_node_and_loses_nothing() {
         wait_for_metric(&real, node, "assent_disk_full 1").await;
         assert!(get(&real, node, "/health/live").await.starts_with("HTTP/1.1 200 "));
     }
-    let refused = real.agent_without_retries(TENANT).evaluate(allowed_call(0), Deadline::after(CALL_MAX)).await;
+    let refused = real.agent(TENANT).evaluate(allowed_call(0), Deadline::after(Duration::from_secs(5))).await;
     let refused = refused.expect_err("nothing is recorded on full disks");
     println!("all disks are full: {refused}");
     assert!(matches!(&refused, ClientError::NotAccepted { code, .. } if code == "DISK_FULL"), "{refused}");
