@@ -263,7 +263,8 @@ export class Ledger {
           // A refusal says nothing about the attempts before it.
           throw new NotDecided(code, inDoubt ? "outcome-unknown" : failure.write, message, { cause });
         }
-        previous = failure.cause ? undefined : failure;
+        // One lagging node does not show that an entry is missing.
+        previous = failure.cause || failure.code === "BEHIND" ? undefined : failure;
         waits = wait;
       } finally {
         turns.leave();

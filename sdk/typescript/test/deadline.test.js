@@ -8,6 +8,7 @@ import { Ledger } from "../dist/ledger.js";
 
 test("a refusal is reported if no time is left to reconnect", async t => {
   const full = { status: 503, text: '{"code":"SPAN_FULL","write":"not-accepted","message":"full"}' };
+  const behind = { ...full, text: full.text.replace("SPAN_FULL", "BEHIND") };
   const expired = new DOMException("expired", "TimeoutError");
   const [unsent, sent] = [new NoResponse(expired, false), new NoResponse(expired, true)];
   const down = new NoResponse(Object.assign(new Error("down"), { code: "ECONNREFUSED" }), false);
@@ -18,6 +19,7 @@ test("a refusal is reported if no time is left to reconnect", async t => {
     [[full, unsent], "SPAN_FULL", "not-accepted"],
     [[sent, full, unsent], "SPAN_FULL", "outcome-unknown"],
     [[full, sent], "NO_ANSWER", "outcome-unknown"],
+    [[behind, unsent], "NO_ANSWER", "not-accepted"],
     [[full, down], "ECONNREFUSED", "not-accepted"],
     [[full, down, unsent], "NO_ANSWER", "not-accepted"],
   ]) {

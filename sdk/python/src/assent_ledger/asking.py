@@ -23,7 +23,7 @@ PAUSE_LONGEST_SECONDS = 0.5
 TIMEOUT_FACTOR_MAX = 8
 OLDER_NODE = "the node runs an older release that lacks this feature; upgrade the cluster"
 OLDER_NODE_CODES = ("NO_SUCH_PATH", "UNIMPLEMENTED")
-NO_RESPONSE_CODES = ("UNREACHABLE", "NO_ANSWER")
+INCONCLUSIVE_CODES = ("UNREACHABLE", "NO_ANSWER", "BEHIND")
 SEPARATOR = re.compile(r"\s*[{:,]\s*")
 ENCODER = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"), sort_keys=True)
 
@@ -94,7 +94,7 @@ def ask(
         except httpx.ConnectTimeout as error:
             # If the deadline left no time to connect, the previous response says why the call failed.
             is_cut_short = time.monotonic() >= until
-            read = before if is_cut_short and before and before.code not in NO_RESPONSE_CODES else lost(error)
+            read = before if is_cut_short and before and before.code not in INCONCLUSIVE_CODES else lost(error)
         except httpx.RequestError as error:
             read = lost(error)
             if isinstance(error, httpx.ReadTimeout | httpx.WriteTimeout):
