@@ -5,6 +5,7 @@
 # machine cannot run the suite; the last line of output gives the reason.
 #
 # The image, packages and kubernetes suites test a release build. To test other binaries, set ASSENT_RELEASE_PROGRAMS to their directory.
+# The mixed-versions suite builds the last release, unless ASSENT_OLD_PROGRAMS names a directory with its binaries.
 set -euo pipefail
 
 # The suites of one line run in order, because some share directories. With JOBS, the lines run concurrently.
@@ -116,7 +117,7 @@ case $1 in
         tests/mcp-servers/check.sh "$target/mcp-servers" "$debug" --first-minutes
         ;;
     mixed-versions)
-        rust_tests chaos-tests/mixed-versions.sh
+        rust_tests chaos-tests/mixed-versions.sh "${ASSENT_OLD_PROGRAMS:-}"
         # Only a release without batches exercises the clients' fallback.
         tests/kubernetes/first.sh "$first_image"
         ASSENT_OLD_PROGRAMS=$first_image/target/debug rust_tests "${cargo_test[@]}" --test it followers_fall_back -- --ignored
