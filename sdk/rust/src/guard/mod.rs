@@ -5,22 +5,23 @@
 //! the call does not run again, because the redemption's request id is lost with the process.
 
 mod call;
+mod connection;
 mod conversation;
 mod names;
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use assent_ledger::entry::EntryView;
 use assent_ledger::payload::digest_of_long;
 use assent_ledger::receipt::Receipt;
 use assent_ledger::token::Token;
 use assent_proto::v1;
-use futures::future::BoxFuture;
 use prost::bytes::Bytes;
 
 pub use call::RecordError as Unrecorded;
 pub use call::{ARGUMENTS_BYTES_MAX, CallRequest, Outcome, Permit, Reader, RecordError, Rejection, Scope};
+pub use connection::{Connection, Ledger};
 pub use names::{descriptive_name, is_name, label, policy_name, tool_name};
 
 use crate::client::{Client, Decision};
@@ -28,41 +29,9 @@ use crate::deadline::Deadline;
 use crate::error::ClientError;
 use crate::json;
 use crate::redaction::{REDACT, Redaction};
-use crate::settings::ReloadingClient;
 use crate::told;
+use connection::send_to;
 use conversation::Conversation;
-
-/// How long a configured ledger may take for one request.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// A client, and the deadline for one request with it.
-pub type Connection = Result<(Client, Deadline), ClientError>;
-
-/// The source of the guard's clients.
-pub trait Ledger: Send + Sync {
-    /// A connection for one request.
-    fn connect(&self) -> BoxFuture<'_, Connection>;
-
-    /// A connection for a second attempt after the ledger did not answer, if this source can restart it.
-    fn reconnect(&self) -> BoxFuture<'_, Option<Connection>> {
-        Box::pin(async { None })
-    }
-
-    /// Observes a decision, for example to add it to a trace.
-    fn decided(&self, _tool: &str, _response: &v1::EvaluateResponse) {}
-}
-
-impl Ledger for Client {
-    fn connect(&self) -> BoxFuture<'_, Connection> {
-        Box::pin(async { Ok((self.clone(), Deadline::after(REQUEST_TIMEOUT))) })
-    }
-}
-
-impl Ledger for ReloadingClient {
-    fn connect(&self) -> BoxFuture<'_, Connection> {
-        Box::pin(async { Ok((self.client(), Deadline::after(REQUEST_TIMEOUT))) })
-    }
-}
 
 /// Enforces the ledger's decisions. Clones share their connections.
 #[derive(Clone)]
@@ -395,27 +364,6 @@ impl Guard {
         let closed = self.request(&close, |client, run, by| async move { client.close_run(run, by).await }).await;
         recorded.and(closed).map(drop)
     }
-}
-
-async fn send_to<Q: Clone, A, F>(
-    ledger: &dyn Ledger,
-    request: &Q,
-    send: impl Fn(Client, Q, Deadline) -> F,
-) -> Result<A, ClientError>
-where
-    F: Future<Output = Result<A, ClientError>>,
-{
-    use ClientError::{NotAccepted, OutcomeUnknown, Unavailable};
-    let (client, deadline) = ledger.connect().await?;
-    let answer = send(client, request.clone(), deadline).await;
-    if let Err(error @ (NotAccepted { .. } | OutcomeUnknown { .. } | Unavailable { .. })) = &answer
-        && !error.is_quota_exceeded()
-        && let Some(connection) = ledger.reconnect().await
-    {
-        let (client, deadline) = connection?;
-        return send(client, request.clone(), deadline).await;
-    }
-    answer
 }
 
 /// A reported outcome, if the ledger has accepted it.
