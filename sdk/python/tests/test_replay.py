@@ -191,6 +191,28 @@ def test_a_delegated_capability_is_used_and_revoked(node, run_name, tmp_path):
         planner.leases.revoke(lease)
 
 
+def test_an_overloaded_node_does_not_change_a_replayed_denial(node, run_name, monkeypatch):
+    assent, send = node.assent(), httpx.Client.request
+    problem = {"code": "OVERLOADED", "write": "not-accepted", "retry_after_ms": 3_600_000}
+
+    def request(client, **sent):
+        return httpx.Response(400, json=problem) if "/v1/requests/" in sent["url"] else send(client, **sent)
+
+    def denial():
+        with pytest.raises(sdk.Denied) as denied:
+            assent.call("pay_invoice", {"invoice_id": "I-1", "amount": 20000}, lambda _: "paid")
+        return denied.value
+
+    with assent.run(run_name):
+        assert denial().detail
+    monkeypatch.setattr(httpx.Client, "request", request)
+    with pytest.raises(sdk.ReplayError, match="OVERLOADED"), assent.replay(run_name):
+        denial()
+    problem.update(code="FORBIDDEN", write="refused")
+    with assent.replay(run_name):
+        assert not denial().detail
+
+
 def test_async_forms_bound_threads_and_erasure(node, run_name):
     assent, ran = node.assent(), []
 

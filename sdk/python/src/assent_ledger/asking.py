@@ -108,7 +108,9 @@ def ask(
         longest = min(longest, PAUSE_LONGEST_SECONDS)
         behind += read.code == "BEHIND"
         if read.is_final or behind == behind_max or time.monotonic() + pause >= until:
-            raise Undecided(read.code, read.message)
+            undecided = Undecided(read.code, read.message)
+            undecided._is_refusal = read.is_final and read.code not in INCONCLUSIVE_CODES
+            raise undecided
         before = read
 
 

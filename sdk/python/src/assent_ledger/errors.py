@@ -128,6 +128,9 @@ class WaitsForApproval(AssentError):
 class Undecided(AssentError):
     """The ledger gave no answer, or refused the question. The call did not run."""
 
+    _is_refusal = False
+    """Whether a node refused the request, and would refuse a retry too."""
+
     def __init__(self, code: str, message: str) -> None:
         self.code = code
         """A name from the node's table of errors, or `UNREACHABLE`, `NO_ANSWER`, `PROTOCOL`, `ARGUMENTS`, `NO_RUN` or `NO_POLICY`."""

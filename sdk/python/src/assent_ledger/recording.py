@@ -268,7 +268,7 @@ class Reader:
         try:
             status = yield from ask(f"/v1/requests/{leaf['body']['request_id']}?{query}", None, self._caller.patience)
         except Undecided as error:
-            if error.code in ("UNREACHABLE", "NO_ANSWER"):
+            if not error._is_refusal:
                 raise
             return ""
         return str(status.get("decision", {}).get("detail", ""))
