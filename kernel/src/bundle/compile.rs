@@ -36,7 +36,7 @@ pub fn compile(source: &[u8]) -> Result<CompiledBundle, Vec<BundleError>> {
     compile_as(source, Meaning::default())
 }
 
-/// Refuses a new source whose compilation could overflow the stack. Stored bundles are exempt: they have compiled, and must keep their meaning.
+/// Refuses a new source whose compilation could overflow the stack or take too long. Stored bundles are exempt: they must keep their meaning.
 pub(crate) fn check_depth(source: &[u8], meaning: Meaning) -> Result<(), Vec<BundleError>> {
     let (opened, mut ignored, mut d) =
         (opa::open(source, meaning)?, Diagnostics::of(meaning), Diagnostics::of(meaning));
@@ -46,7 +46,7 @@ pub(crate) fn check_depth(source: &[u8], meaning: Meaning) -> Result<(), Vec<Bun
     if d.errors.is_empty() { Ok(()) } else { Err(d.errors) }
 }
 
-/// The same for a stored bundle, with the meaning that the hash names, and without the limit on the depth of Rego expressions.
+/// The same for a stored bundle, with the meaning that the hash names, and without the limits on the depth and compile time of Rego.
 pub fn compile_named(hash: &Hash, source: &[u8]) -> Result<CompiledBundle, Vec<BundleError>> {
     compile_as(source, Meaning::named(hash, source).unwrap_or_default())
 }

@@ -23,7 +23,7 @@ pub fn policy_tenant<'c>(state: &impl StateRead, command: &'c Command) -> Option
     matches!(prepare(state, command), Ok(None)).then_some(tenant)
 }
 
-/// Refuses the offer of a bundle that is too deep to compile. Call it before an offer is compiled or proposed, in every kernel version: a stack
+/// Refuses the offer of a bundle that is too deep or slow to compile. Call it before an offer is compiled or proposed, in every kernel version: a stack
 /// overflow aborts the process. Deciding does not repeat it, so recorded offers keep their results.
 pub fn check_offer(state: &impl StateRead, command: &Command) -> Result<(), Refusal> {
     let CommandBody::OfferBundle(offer) = &command.body else { return Ok(()) };

@@ -403,6 +403,7 @@ fn obstacles_and_dead_rules_are_named() {
         (DENY, "deny contains sprintf(\"%q\", [1]) if true", "supports only"),
         ("", "decision if not input.taint[_] == 1", "any one element"),
         ("", &format!("decision := {}1{}", "(".repeat(20), ", 1 in input)".repeat(20)), "nested too deeply"),
+        ("", &format!("decision := true\nr if {{\n{}}}", "1, 1 in input\n".repeat(1_500)), "too long to compile"),
         ("", "decision if every r in [1] { input.taint[r] }", "`every` can hold wrongly"),
         ("", "decision if regex.match(`\\d`, input.args.s)", "Unicode"),
         ("", "decision if regex.match(`(a{1000}){1000}`, input.args.s)", "compiles to more than"),

@@ -100,3 +100,39 @@ fn a_reference_that_would_compile_for_hours_is_refused() {
     let stored = bundle(&format!("decision := [input{} | some i in [0]]", "[i]".repeat(40)));
     compile_named(&Meaning::default().hash(&stored), &stored).unwrap();
 }
+
+fn is_too_slow(rules: &str, modules: usize) -> bool {
+    let module = |n| json!({"file": format!("m{n}.rego"), "source": format!("package p{n}\n{rules}\n")});
+    let main = json!({"file": "main.rego", "source": "package assent\ndecision := true"});
+    let modules: Vec<_> = (0..modules).map(module).chain([main]).collect();
+    let bundle = json!({"name": "slow", "version": "1", "rego": {"modules": modules}});
+    let Err(errors) = compile(bundle.to_string().as_bytes()) else { return false };
+    assert!(errors[0].message.contains("too long to compile"), "{errors:?}");
+    true
+}
+
+#[test]
+fn compile_time_is_limited_across_modules_and_rules() {
+    let table = format!("r := {}", wrap(&"1,\n".repeat(50), ("[", "]"), 10));
+    assert!(!is_too_slow(&table, 1) && is_too_slow(&table, 60));
+    let chain = |count: usize| {
+        let statements: Vec<_> = (0..count).map(|n| format!("x{n} = x{}", n + 1)).collect();
+        format!("r if {{\n{}\nx{count} = 1\n}}\n", statements.join("\n"))
+    };
+    assert!(is_too_slow(&chain(4_000), 1) && is_too_slow(&chain(200).repeat(60), 2));
+    assert!(!is_too_slow(&chain(200), 1) && !is_too_slow(&chain(10).repeat(50), 4));
+}
+
+#[test]
+fn scopes_and_imports_count_towards_compile_time() {
+    for (count, is_refused) in [(30, false), (1_500, true)] {
+        let lines = |line: fn(usize) -> String| (0..count).map(line).collect::<Vec<_>>().join("\n");
+        for rules in [
+            format!("r if {{\n{}\n{}}}", lines(|n| format!("x{n} := 1")), "count([1 | true])\n".repeat(count)),
+            format!("f({} y) := 1 if y\n{}", lines(|n| format!("x{n},")), "else := 2 if y\n".repeat(count)),
+            lines(|n| format!("import data.a{n}")),
+        ] {
+            assert_eq!(is_too_slow(&rules, 1), is_refused, "{rules}");
+        }
+    }
+}

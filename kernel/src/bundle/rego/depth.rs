@@ -1,9 +1,14 @@
-//! Upper bounds of the depth of a module's syntax trees and of the cost of its references, computed from its tokens.
+//! Upper bounds of the depth of a module's syntax trees and estimates of its compile time, computed from its tokens.
 //!
 //! regorus parses, compiles and drops expressions recursively, and a stack overflow aborts the process. It limits only plain parentheses.
 
+use std::collections::BTreeSet;
+
 use super::RegoError;
-use super::limits::{EXPRESSION_DEPTH_MAX, GUARDED_WEIGHT_MAX, INDEX_VISITS_FREE, INDEX_VISITS_PER_BYTE, NESTED_DEPTH};
+use super::limits::{
+    COMPILE_COST_MAX, EXPRESSION_DEPTH_MAX, GUARDED_WEIGHT_MAX, INDEX_VISITS_FREE, INDEX_VISITS_PER_BYTE, NESTED_DEPTH,
+    NESTING_MAX, SCOPE_COPY_COST,
+};
 
 /// The token classes that determine where an expression ends.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -46,8 +51,14 @@ impl Level {
     }
 }
 
+/// The reasons not to compile a new policy with these modules, each given as (file, source).
+pub(super) fn check(modules: &[(&str, &str)]) -> Result<(), Vec<RegoError>> {
+    let errors: Vec<_> = modules.iter().filter_map(|(file, source)| check_depth(file, source).err()).collect();
+    if errors.is_empty() { check_cost(modules, COMPILE_COST_MAX).map_err(|error| vec![error]) } else { Err(errors) }
+}
+
 /// Refuses a module in which an expression may be deeper than [`EXPRESSION_DEPTH_MAX`].
-pub(super) fn check(file: &str, source: &str) -> Result<(), RegoError> {
+fn check_depth(file: &str, source: &str) -> Result<(), RegoError> {
     let (mut level, mut outer_levels) = (Level::default(), Vec::new());
     let (mut rest, mut last) = (source, Token::Separator(';'));
     while let Some((token, after)) = next_token(rest) {
@@ -91,6 +102,74 @@ pub(super) fn check(file: &str, source: &str) -> Result<(), RegoError> {
         (rest, last) = (after, token);
     }
     check_indexes(file, source)
+}
+
+/// An estimate of the time and memory that regorus needs to compile a module.
+#[derive(Default)]
+struct CompileCost<'a> {
+    units: u64,
+    tokens: u64,
+    /// Open brackets and braces. regorus reads the inside of each twice.
+    nesting: u32,
+    outer_nesting: Vec<u32>,
+    /// The names within the outermost open bracket. regorus orders a body's statements in quadratic time.
+    names: BTreeSet<&'a str>,
+    most_names: u64,
+    /// Each body keeps a copy of the variables in scope.
+    bodies: u64,
+}
+
+impl<'a> CompileCost<'a> {
+    fn add(&mut self, last: Token, token: Token, text: &'a str) {
+        match token {
+            Token::Open(bracket) => {
+                self.bodies += u64::from(bracket == '{' && self.outer_nesting.is_empty());
+                self.outer_nesting.push(self.nesting);
+                self.nesting += u32::from(bracket != '(');
+            }
+            Token::Close => self.nesting = self.outer_nesting.pop().unwrap_or(0),
+            Token::Operator('|') => self.bodies += 1,
+            Token::Name if last != Token::Operator('.') => {
+                self.names.insert(text);
+                self.most_names = self.most_names.max(self.names.len() as u64);
+                self.bodies += u64::from(matches!(text, "else" | "every"));
+                // Each import is compared with all earlier ones.
+                self.units += if text == "import" { self.tokens } else { self.names.len() as u64 };
+            }
+            _ => {}
+        }
+        if self.outer_nesting.is_empty() {
+            self.names.clear();
+        }
+        self.tokens += 1;
+        // Deeper nesting has its own error.
+        self.units += 1u64 << self.nesting.min(NESTING_MAX);
+    }
+
+    const fn total(&self) -> u64 {
+        self.units + self.bodies * self.most_names * SCOPE_COPY_COST
+    }
+}
+
+/// Refuses a policy that compiles slowly, because a node that starts or becomes the leader waits for it.
+pub(super) fn check_cost(modules: &[(&str, &str)], limit: u64) -> Result<(), RegoError> {
+    let mut left = limit;
+    for &(file, source) in modules {
+        let (mut cost, mut rest, mut last) = (CompileCost::default(), source, Token::Separator(';'));
+        while let Some((token, after)) = next_token(rest) {
+            let read = rest.get(..rest.len() - after.len()).unwrap_or_default();
+            cost.add(last, token, read.rsplit(|c: char| c.is_whitespace() || c == '\0').next().unwrap_or_default());
+            if cost.total() > left {
+                let message = "the policy would take too long to compile".to_owned();
+                let error = error_at(file, source.strip_suffix(after).unwrap_or_default(), message);
+                let hint = "use fewer imports and fewer variables per rule, and move large tables into the data";
+                return Err(RegoError { hint: Some(hint.to_owned()), ..error });
+            }
+            (rest, last) = (after, token);
+        }
+        left -= cost.total();
+    }
+    Ok(())
 }
 
 /// How often regorus visits the tokens within one pair of brackets.

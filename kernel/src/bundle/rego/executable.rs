@@ -10,6 +10,7 @@ use regorus::{Engine, PolicyLengthConfig, Rc, Value as Rego};
 
 use super::corrections::Corrections;
 use super::guards::Guards;
+use super::limits::GUARDED_COST_MAX;
 use super::shape::{self, ResultShape};
 use super::survey::Survey;
 use super::{RegoError, builtins, conflicts, depth, error, glob, heads, matching, meter};
@@ -102,7 +103,10 @@ impl Sources<'_> {
         // A stored policy may predate this limit.
         self.modules.iter().try_for_each(|(file, source)| depth::check_indexes(file, source))?;
         let guarded = self.guarded(guards);
-        self.modules.iter().zip(&guarded).try_for_each(|((file, _), source)| depth::check_guarded(file, source))?;
+        let modules: Vec<_> =
+            self.modules.iter().zip(&guarded).map(|((file, _), text)| (*file, text.as_str())).collect();
+        modules.iter().try_for_each(|(file, source)| depth::check_guarded(file, source))?;
+        depth::check_cost(&modules, GUARDED_COST_MAX)?;
         let engine = self.parse(engine_without_length_limits(), guarded.iter().map(String::as_str))?;
         let mut program = self.program(engine, survey, true)?;
         builtins::bind_count(&mut program);

@@ -22,6 +22,12 @@ pub(super) const INDEX_VISITS_FREE: usize = 1 << 14;
 pub const WEIGHT_MAX: u64 = 2_000_000;
 /// The same for a module with the guards of the cross-check.
 pub(super) const GUARDED_WEIGHT_MAX: u64 = 2 * WEIGHT_MAX;
+/// Estimated compile cost of all modules of a new policy. A unit takes roughly a microsecond.
+pub(super) const COMPILE_COST_MAX: u64 = 2 * WEIGHT_MAX;
+/// The same for the cross-check, whose guards add variables and comprehensions.
+pub(super) const GUARDED_COST_MAX: u64 = 2 * COMPILE_COST_MAX;
+/// The compile cost of one variable in one body's scope, which takes up to 300 bytes.
+pub(super) const SCOPE_COPY_COST: u64 = 4;
 /// Most columns of a source line.
 pub const COLUMNS_MAX: usize = 1_024;
 /// Most errors reported for one policy.

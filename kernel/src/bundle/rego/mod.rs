@@ -91,7 +91,7 @@ impl RegoPolicy {
         modules: &[(&str, &str)],
         data: Option<&Object>,
     ) -> Result<RegoPolicy, Vec<RegoError>> {
-        modules.iter().try_for_each(|(file, source)| depth::check(file, source)).map_err(|error| vec![error])?;
+        depth::check(modules)?;
         RegoPolicy::compile_as(entry, None, modules, data, Meaning::default(), None).map(|(policy, _)| policy)
     }
 

@@ -86,7 +86,7 @@ pub(in crate::bundle) fn read(
     }
 }
 
-/// Reports each module that is too deep to compile, and leaves all other errors to [`read`].
+/// Reports modules that are too deep or too slow to compile, and leaves all other errors to [`read`].
 pub(in crate::bundle) fn check_depth(node: Option<&Node>, files: &Files, d: &mut Diagnostics) {
     let ignored = &mut Diagnostics::of(d.meaning);
     let fields = node.and_then(|node| Fields::open(node, "rego", &KEYS, &[], ignored));
@@ -95,10 +95,9 @@ pub(in crate::bundle) fn check_depth(node: Option<&Node>, files: &Files, d: &mut
     let items = fields.map_or(&[][..], |fields| fields.items("modules", limits::MODULES_MAX, ignored));
     let inline = items.iter().filter_map(|item| read_module(item, ignored));
     let inline = inline.chain(generated.as_deref().map(|source| (shape::FILE, source)));
-    for (file, source) in files.modules.iter().map(|(file, text)| (&**file, &**text)).chain(inline) {
-        if let Err(error) = depth::check(file, source) {
-            report(&error, node.map_or(Position { line: 1, column: 1 }, |node| node.at), d);
-        }
+    let modules: Vec<_> = files.modules.iter().map(|(file, text)| (&**file, &**text)).chain(inline).collect();
+    for error in depth::check(&modules).err().unwrap_or_default() {
+        report(&error, node.map_or(Position { line: 1, column: 1 }, |node| node.at), d);
     }
 }
 
