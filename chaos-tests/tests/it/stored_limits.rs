@@ -1,5 +1,5 @@
 //! Invariant: a ledger in which kernel version 12 stored a record beyond its limits serves, also after a restart, and version 13 stores none.
-//! No version's nodes compile an offer that would overflow their stack.
+//! No version's nodes compile an offer that would overflow their stack or take too long.
 
 use assent_chaos_tests::support::real_cluster::RealCluster;
 use serde_json::{Value, json};
@@ -76,6 +76,15 @@ async fn a_policy_that_is_too_deep_to_compile_stops_no_node() {
         let deep = json!({"tenant": client.own(), "source": offer(15_000)});
         let message = client.refused("Admin.OfferBundle", "admin", deep, "BUNDLE_INVALID").await;
         assert!(message.contains("more than 64 levels"), "{message}");
+        let pattern = format!("(?i){}", r"\pC".repeat(250));
+        let rules =
+            json!([{"id": "slow", "match": {"parameters": {"text": {"pattern": pattern}}}, "decision": "deny"}]);
+        let mut slow = json!({"tenant": client.own(), "source": json!({"name": "slow", "rules": rules}).to_string()});
+        for method in ["Admin.OfferBundle", "Control.SetRuntimeRules"] {
+            let message = client.refused(method, "admin", slow.clone(), "BUNDLE_INVALID").await;
+            assert!(message.contains("too long to compile"), "{message}");
+            slow["environment"] = json!("prod");
+        }
         client.ok("Admin.OfferBundle", "admin", json!({"tenant": client.own(), "source": offer(48 + version)})).await;
     }
 }

@@ -32,21 +32,27 @@ use crate::state::bounds::BUNDLE_COUNTED_BYTES_MAX;
 ///
 /// Deterministic and without side effects: the same bytes give the same bundle, the same errors and the same lints.
 pub fn compile(source: &[u8]) -> Result<CompiledBundle, Vec<BundleError>> {
-    check_depth(source, Meaning::default())?;
+    check_new(source, Meaning::default())?;
     compile_as(source, Meaning::default())
 }
 
 /// Refuses a new source whose compilation could overflow the stack or take too long. Stored bundles are exempt: they must keep their meaning.
-pub(crate) fn check_depth(source: &[u8], meaning: Meaning) -> Result<(), Vec<BundleError>> {
+pub(crate) fn check_new(source: &[u8], meaning: Meaning) -> Result<(), Vec<BundleError>> {
     let (opened, mut ignored, mut d) =
         (opa::open(source, meaning)?, Diagnostics::of(meaning), Diagnostics::of(meaning));
     let root = source::parse(&opened.yaml, &mut ignored);
     let fields = root.as_ref().and_then(|root| Fields::open(root, "a bundle", &KNOWN, &LATER, &mut ignored));
     section::check_depth(fields.and_then(|fields| fields.get("rego")), &opened.files, &mut d);
-    if d.errors.is_empty() { Ok(()) } else { Err(d.errors) }
+    if !d.errors.is_empty() {
+        return Err(d.errors);
+    }
+    SharedPatterns::trial(|patterns| {
+        ignored.shared = Some(patterns.clone());
+        read_bundle(root.as_ref()?, source, &opened.files, &mut ignored)
+    })
 }
 
-/// The same for a stored bundle, with the meaning that the hash names, and without the limits on the depth and compile time of Rego.
+/// The same for a stored bundle, with the meaning that the hash names, and without the limits on expression depth and compile time.
 pub fn compile_named(hash: &Hash, source: &[u8]) -> Result<CompiledBundle, Vec<BundleError>> {
     compile_as(source, Meaning::named(hash, source).unwrap_or_default())
 }

@@ -98,6 +98,26 @@ pub fn compile_runtime_sharing(
     compile_layer(source, bundle, Some(shared))
 }
 
+/// Refuses a new runtime layer that would take too long to compile.
+pub(crate) fn check_new_layer(source: &[u8], meaning: Meaning) -> Result<(), Vec<BundleError>> {
+    SharedPatterns::trial(|shared| {
+        read_rules(source, &mut Patterns::of_policy(meaning, Some(shared)), &mut Diagnostics::of(meaning))
+    })
+}
+
+fn read_rules(source: &[u8], patterns: &mut Patterns, d: &mut Diagnostics) -> Option<Vec<Rule>> {
+    let root = source::parse(source, d)?;
+    let fields = Fields::open(&root, "a runtime layer", &["name", "description", "rules"], &[], d)?;
+    for key in ["name", "description"] {
+        if let Some(node) = fields.get(key) {
+            text(node, key, d);
+        }
+    }
+    fields.required("rules", d)?;
+    let items = fields.items("rules", RUNTIME_RULES_MAX, d);
+    Some(items.iter().filter_map(|item| Rule::read(item, patterns, d)).collect())
+}
+
 fn compile_layer(
     source: &[u8],
     bundle: &CompiledBundle,
@@ -105,18 +125,7 @@ fn compile_layer(
 ) -> Result<RuntimeRules, Vec<BundleError>> {
     let mut d = Diagnostics::of(bundle.meaning);
     let mut patterns = Patterns::of_policy(bundle.meaning, shared);
-    let rules = source::parse(source, &mut d).and_then(|root| {
-        let fields = Fields::open(&root, "a runtime layer", &["name", "description", "rules"], &[], &mut d)?;
-        for key in ["name", "description"] {
-            if let Some(node) = fields.get(key) {
-                text(node, key, &mut d);
-            }
-        }
-        fields.required("rules", &mut d)?;
-        let items = fields.items("rules", RUNTIME_RULES_MAX, &mut d);
-        Some(items.iter().filter_map(|item| Rule::read(item, &mut patterns, &mut d)).collect::<Vec<Rule>>())
-    });
-    let mut rules = rules.unwrap_or_default();
+    let mut rules = read_rules(source, &mut patterns, &mut d).unwrap_or_default();
     for rule in &mut rules {
         if rule.layer == Layer::BuiltIn {
             let message = "a rule in the runtime layer cannot belong to the built-in layer";

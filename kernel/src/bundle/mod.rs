@@ -66,7 +66,7 @@ pub use behaviour::{Advance, Behaviour, BehaviourAction, Happening, Limits, What
 pub use budgets::{Budget, Rate};
 pub use call::Call;
 pub use capability::{CapabilityView, LeaseTerms};
-pub(crate) use compile::check_depth;
+pub(crate) use compile::check_new;
 pub use compile::{check, compile, compile_as, compile_named, compile_sharing};
 pub use compiled::CompiledBundle;
 pub(crate) use condition::Scratch;
@@ -77,6 +77,7 @@ pub use diff::{Change, ChangeKind, diff};
 pub use error::{BundleError, BundleErrorKind, Lint, LintKind, Position};
 pub use facts::{Accumulated, Facts, NoFacts, RunFacts, Situation};
 pub use inputs::ArgumentError;
+pub(crate) use layers::check_new_layer;
 pub use layers::{RuntimeRules, compile_runtime, compile_runtime_sharing, is_of_baseline, runtime_hash};
 pub use meaning::{Meaning, bundle_hash};
 pub use memory::{MemorySpace, TaintedWrite};

@@ -6,7 +6,7 @@ use assent_ledger::ids::TenantId;
 
 use super::policy::invalid;
 use super::prepare;
-use crate::bundle::check_depth;
+use crate::bundle::{check_new, check_new_layer};
 use crate::command::{Command, CommandBody, ControlCommand};
 use crate::refusal::Refusal;
 use crate::rules::{Rules, version_in_force};
@@ -23,15 +23,18 @@ pub fn policy_tenant<'c>(state: &impl StateRead, command: &'c Command) -> Option
     matches!(prepare(state, command), Ok(None)).then_some(tenant)
 }
 
-/// Refuses the offer of a bundle that is too deep or slow to compile. Call it before an offer is compiled or proposed, in every kernel version: a stack
+/// Refuses a new bundle or runtime layer that is too deep or slow to compile. Call it before one is compiled or proposed, in every kernel version: a stack
 /// overflow aborts the process. Deciding does not repeat it, so recorded offers keep their results.
 pub fn check_offer(state: &impl StateRead, command: &Command) -> Result<(), Refusal> {
-    let CommandBody::OfferBundle(offer) = &command.body else { return Ok(()) };
     let meaning = Rules::of(version_in_force(state)).meaning;
+    if let Some((_, _, source)) = runtime_rules(&command.body) {
+        return check_new_layer(source, meaning).map_err(|errors| invalid(&errors));
+    }
+    let CommandBody::OfferBundle(offer) = &command.body else { return Ok(()) };
     if state.get(&StateKey::OfferedBundle(offer.tenant.clone(), meaning.hash(&offer.source))).is_some() {
         return Ok(());
     }
-    check_depth(&offer.source, meaning).map_err(|errors| invalid(&errors))
+    check_new(&offer.source, meaning).map_err(|errors| invalid(&errors))
 }
 
 /// Requests from `state` each policy that deciding these commands in order may compile or make active. It decides nothing, so it also requests

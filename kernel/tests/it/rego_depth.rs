@@ -125,14 +125,28 @@ fn compile_time_is_limited_across_modules_and_rules() {
 
 #[test]
 fn scopes_and_imports_count_towards_compile_time() {
+    let long_names = (0..50).map(|n| format!("x{n:0900},")).collect::<Vec<_>>().join("\n");
     for (count, is_refused) in [(30, false), (1_500, true)] {
         let lines = |line: fn(usize) -> String| (0..count).map(line).collect::<Vec<_>>().join("\n");
         for rules in [
             format!("r if {{\n{}\n{}}}", lines(|n| format!("x{n} := 1")), "count([1 | true])\n".repeat(count)),
             format!("f({} y) := 1 if y\n{}", lines(|n| format!("x{n},")), "else := 2 if y\n".repeat(count)),
+            format!("f({long_names} y) := 1 if y\n{}", "else := 2 if y\n".repeat(count)),
             lines(|n| format!("import data.a{n}")),
         ] {
             assert_eq!(is_too_slow(&rules, 1), is_refused, "{rules}");
         }
     }
+}
+
+#[test]
+fn patterns_count_towards_compile_time() {
+    let rule = |pattern: String| format!("decision if regex.match(`{pattern}`, input.args.s)\n");
+    // The first pattern uses nearly all of the budget, but fails before it folds a class.
+    let costly = rule(format!(r"(?i)\p{{Unknown}}{}", r"\pC".repeat(236)));
+    let too_large: Vec<_> = (0..5).map(|n| rule(format!(r"\pL{{99}}{n}"))).collect();
+    compile(&bundle(&costly)).unwrap();
+    let source = bundle(&(costly + &too_large.concat()));
+    assert!(compile(&source).unwrap_err()[0].message.contains("too long to compile"));
+    compile_named(&Meaning::default().hash(&source), &source).unwrap();
 }

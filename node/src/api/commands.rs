@@ -73,7 +73,8 @@ impl Api {
             Admission::Answered(_) => None,
         };
         match &policy {
-            Some(policy) => self.admit_compiled(&command, policy)?,
+            Some(Ok(policy)) => self.admit_compiled(&command, policy)?,
+            Some(Err(refusal)) => return Err(errors::refused(refusal)),
             None => self.node.store().bundles().check_skipped(&command).map_err(|e| errors::refused(&e))?,
         }
         let queued = self.queue_admitted(&command, admission)?;

@@ -13,6 +13,7 @@ mod syntax;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "tests")]
 mod tests;
+mod trial;
 mod walk;
 mod width;
 
@@ -31,9 +32,14 @@ pub(super) use path_lint::escapable_path;
 pub use shared::SharedPatterns;
 pub(super) use syntax::{PatternError, PatternSize};
 
+/// The message and the hint for a pattern that cannot be used.
+type Failure = (String, Option<&'static str>);
+
 /// The patterns compiled so far, by their text.
 pub(super) struct Patterns {
     compiled: BTreeMap<String, Pattern>,
+    /// They would fail again: `bytes_left` only shrinks, and runs out after `tables_left`.
+    failed: BTreeMap<String, Failure>,
     /// Bytes that tables may still take together. A table that got too large counts as one of the largest: trying took as long.
     tables_left: usize,
     /// Bytes that all patterns may still take together.
@@ -52,6 +58,7 @@ impl Patterns {
         let (tables_left, bytes_max) = meaning.pattern_bytes_max();
         Patterns {
             compiled: BTreeMap::new(),
+            failed: BTreeMap::new(),
             tables_left,
             bytes_left: bytes_max,
             bytes_max,
@@ -64,7 +71,10 @@ impl Patterns {
 
     /// Patterns of a policy, which it shares with others if the caller wants that.
     pub(super) fn of_policy(meaning: Meaning, shared: Option<&SharedPatterns>) -> Patterns {
-        Patterns { shared: shared.cloned(), ..Patterns::of(meaning) }
+        let patterns = Patterns { shared: shared.cloned(), ..Patterns::of(meaning) };
+        // A trial must not stop before a pattern that the real compilation reaches.
+        let is_trial = shared.is_some_and(SharedPatterns::is_trial);
+        if is_trial { Patterns { most: usize::MAX, bytes_left: usize::MAX, ..patterns } } else { patterns }
     }
 
     /// How many bytes those compiled so far take.
@@ -106,7 +116,7 @@ impl Patterns {
     }
 
     /// Compiles a pattern that is part of a condition; the error says what is wrong with it, and what to do.
-    pub(super) fn compile_text(&mut self, source: &str) -> Result<Pattern, (String, Option<&'static str>)> {
+    pub(super) fn compile_text(&mut self, source: &str) -> Result<Pattern, Failure> {
         if let Some(pattern) = self.compiled.get(source) {
             return Ok(pattern.clone());
         }
@@ -120,6 +130,15 @@ impl Patterns {
             ));
         }
         self.tried = self.tried.saturating_add(1);
+        if let Some(failure) = self.failed.get(source) {
+            return Err(failure.clone());
+        }
+        self.compile_new(source).inspect_err(|failure| {
+            self.failed.insert(source.to_owned(), failure.clone());
+        })
+    }
+
+    fn compile_new(&mut self, source: &str) -> Result<Pattern, Failure> {
         let table_bytes_max = self.tables_left.min(PATTERN_TABLE_BYTES_MAX);
         let compiled = match &self.shared {
             Some(shared) => shared.compile(source, table_bytes_max),

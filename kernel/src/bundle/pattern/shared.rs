@@ -5,6 +5,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use super::automaton::{Compiled, Pattern};
 use super::syntax::{PatternError, PatternSize};
+use super::trial::Trial;
+use crate::bundle::error::BundleError;
 
 /// Compiled patterns that policies share, so that each is compiled and stored once. Clones refer to the same patterns.
 ///
@@ -19,6 +21,8 @@ struct Index {
     patterns: BTreeMap<(String, usize), Weak<Compiled>>,
     /// The number of keys at which those of freed patterns are removed next.
     sweep_at: usize,
+    /// Set only within [`SharedPatterns::trial`], which discards what is compiled.
+    trial: Option<Trial>,
 }
 
 impl SharedPatterns {
@@ -31,8 +35,23 @@ impl SharedPatterns {
         self.index().patterns.values().filter_map(Weak::upgrade).map(|pattern| pattern.resident_bytes()).sum()
     }
 
+    /// Refuses a policy if the patterns that `read` requests for it would take too long to compile.
+    pub(in crate::bundle) fn trial<T>(read: impl FnOnce(&SharedPatterns) -> T) -> Result<(), Vec<BundleError>> {
+        let patterns = SharedPatterns::default();
+        patterns.index().trial = Some(Trial::default());
+        read(&patterns);
+        patterns.index().trial.as_ref().and_then(Trial::error).map_or(Ok(()), |error| Err(vec![error]))
+    }
+
+    pub(super) fn is_trial(&self) -> bool {
+        self.index().trial.is_some()
+    }
+
     /// [`Pattern::compile`] for a policy's pattern.
     pub(super) fn compile(&self, source: &str, table_bytes_max: usize) -> Result<Pattern, PatternError> {
+        if let Some(trial) = &mut self.index().trial {
+            return trial.compile(source);
+        }
         let key = (source.to_owned(), table_bytes_max);
         let known = self.index().patterns.get(&key).and_then(Weak::upgrade);
         if let Some(known) = known {

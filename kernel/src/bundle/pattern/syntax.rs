@@ -62,10 +62,20 @@ impl PatternSize {
     }
 }
 
-/// Parses a pattern of such a size at most.
-pub(super) fn automaton(source: &str, size: PatternSize) -> Result<NFA, PatternError> {
+fn parse(source: &str) -> Result<(Ast, Width), PatternError> {
     let tree = ParserBuilder::new().nest_limit(NEST_MAX).build().parse(source).map_err(|error| syntax(&error))?;
     let Ok(width) = ast::visit(&tree, Width::default());
+    Ok((tree, width))
+}
+
+/// The cost of building a pattern's classes, which is known before they are built.
+pub(super) fn cost_of_classes(source: &str) -> u64 {
+    parse(source).map_or(0, |(_, width)| width.cost())
+}
+
+/// Parses a pattern of such a size at most.
+pub(super) fn automaton(source: &str, size: PatternSize) -> Result<NFA, PatternError> {
+    let (tree, width) = parse(source)?;
     let folds_too_much = if size.is_strict {
         width.ignores_case && (width.has_uncounted_class || width.characters > size.characters)
     } else {

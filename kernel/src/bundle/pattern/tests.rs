@@ -326,3 +326,13 @@ fn a_shared_pattern_is_stored_once_and_freed_with_its_last_policy() {
     (0..100).for_each(|n| drop(compile(&format!("x{n}"))));
     assert_eq!(shared.keys(), 1);
 }
+
+#[test]
+fn a_failed_pattern_is_compiled_once_and_counted_each_time() {
+    let mut patterns = Patterns::few(8, true);
+    let failure = patterns.compile_text(r"\w{9}").unwrap_err();
+    // Another compilation would now succeed.
+    patterns.size = PatternSize::OFFERED;
+    assert_eq!((patterns.compile_text(r"\w{9}").unwrap_err(), patterns.tried()), (failure, 2));
+    assert!(patterns.compile_text(r"\w{9}a").is_ok());
+}

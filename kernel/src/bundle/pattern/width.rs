@@ -1,7 +1,7 @@
 //! What it costs to read a pattern, before it is read: classes are built range by range, and where case is ignored each of their characters
 //! is looked up.
 
-use regex_syntax::ast::{Ast, ClassSetItem, Flag, Visitor};
+use regex_syntax::ast::{Ast, ClassSetItem, ClassUnicode, ClassUnicodeKind, Flag, Visitor};
 
 /// What a pattern's classes take.
 #[derive(Debug, Default)]
@@ -14,6 +14,10 @@ pub(super) struct Width {
     pub(super) has_uncounted_class: bool,
     /// Whether any part sets the flag `i`, also where `(?x)` hides that from a search of the text.
     pub(super) ignores_case: bool,
+    /// Classes written with `\p`.
+    properties: u64,
+    /// Folded characters that `characters` omits. Recorded decisions depend on that count, so it cannot be corrected.
+    more_characters: u64,
     depth: u64,
 }
 
@@ -21,8 +25,33 @@ pub(super) struct Width {
 const NAMED_CHARACTERS: u64 = 1 << 18;
 /// All characters there are.
 const ALL_CHARACTERS: u64 = 0x11_0000;
+/// The cost of building a class, in folded characters.
+const CLASS_COST: u64 = 1 << 10;
+/// The same for the slowest Unicode property.
+const PROPERTY_COST: u64 = 1 << 14;
 
 impl Width {
+    /// The cost of building the classes, in folded characters.
+    pub(super) const fn cost(&self) -> u64 {
+        let folded = if self.ignores_case { self.characters + self.more_characters } else { 0 };
+        self.classes * CLASS_COST + self.properties * PROPERTY_COST + folded
+    }
+
+    fn add_property(&mut self, class: &ClassUnicode) {
+        // Letters and numbers are the usual properties. Others can include unassigned characters.
+        let is_small = match &class.kind {
+            ClassUnicodeKind::OneLetter(name) => matches!(name, 'L' | 'N'),
+            ClassUnicodeKind::Named(name) => name.starts_with(['L', 'N']),
+            ClassUnicodeKind::NamedValue { .. } => false,
+        };
+        self.properties += 1;
+        self.add_more(if is_small && !class.negated { NAMED_CHARACTERS } else { ALL_CHARACTERS });
+    }
+
+    const fn add_more(&mut self, characters: u64) {
+        self.more_characters += characters * (self.depth + 1);
+    }
+
     fn add(&mut self, characters: u64) {
         self.characters = self.characters.saturating_add(characters.saturating_mul(self.depth.saturating_add(1)));
     }
@@ -40,7 +69,10 @@ impl Visitor for Width {
         if matches!(ast, Ast::ClassPerl(_) | Ast::ClassUnicode(_)) {
             self.classes = self.classes.saturating_add(1);
         }
-        self.has_uncounted_class |= matches!(ast, Ast::ClassUnicode(_));
+        if let Ast::ClassUnicode(class) = ast {
+            self.has_uncounted_class = true;
+            self.add_property(class);
+        }
         let flags = match ast {
             Ast::Flags(set) => Some(&set.flags),
             Ast::Group(group) => group.flags(),
@@ -51,6 +83,12 @@ impl Visitor for Width {
     }
 
     fn visit_class_set_item_pre(&mut self, item: &ClassSetItem) -> Result<(), Self::Err> {
+        match item {
+            ClassSetItem::Unicode(class) => self.add_property(class),
+            ClassSetItem::Perl(class) if class.negated => self.add_more(ALL_CHARACTERS),
+            ClassSetItem::Ascii(class) if class.negated => self.add_more(ALL_CHARACTERS),
+            _ => {}
+        }
         match item {
             ClassSetItem::Range(range) => {
                 let (first, last) = (u64::from(u32::from(range.start.c)), u64::from(u32::from(range.end.c)));

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use super::RegoError;
 use super::limits::{
     COMPILE_COST_MAX, EXPRESSION_DEPTH_MAX, GUARDED_WEIGHT_MAX, INDEX_VISITS_FREE, INDEX_VISITS_PER_BYTE, NESTED_DEPTH,
-    NESTING_MAX, SCOPE_COPY_COST,
+    NESTING_MAX, SCOPE_COPY_COST, TOKEN_BYTES,
 };
 
 /// The token classes that determine where an expression ends.
@@ -114,13 +114,17 @@ struct CompileCost<'a> {
     outer_nesting: Vec<u32>,
     /// The names within the outermost open bracket. regorus orders a body's statements in quadratic time.
     names: BTreeSet<&'a str>,
-    most_names: u64,
+    /// Their number, where a long name counts as several.
+    scope: u64,
+    largest_scope: u64,
     /// Each body keeps a copy of the variables in scope.
     bodies: u64,
 }
 
 impl<'a> CompileCost<'a> {
-    fn add(&mut self, last: Token, token: Token, text: &'a str) {
+    /// `read` includes the comments and white space before the token, which regorus also reads again.
+    fn add(&mut self, last: Token, token: Token, read: &'a str) {
+        let weight = 1 + read.len() as u64 / TOKEN_BYTES;
         match token {
             Token::Open(bracket) => {
                 self.bodies += u64::from(bracket == '{' && self.outer_nesting.is_empty());
@@ -130,24 +134,28 @@ impl<'a> CompileCost<'a> {
             Token::Close => self.nesting = self.outer_nesting.pop().unwrap_or(0),
             Token::Operator('|') => self.bodies += 1,
             Token::Name if last != Token::Operator('.') => {
-                self.names.insert(text);
-                self.most_names = self.most_names.max(self.names.len() as u64);
+                let text = read.rsplit(|c: char| c.is_whitespace() || c == '\0').next().unwrap_or_default();
+                if self.names.insert(text) {
+                    self.scope += 1 + text.len() as u64 / TOKEN_BYTES;
+                }
+                self.largest_scope = self.largest_scope.max(self.scope);
                 self.bodies += u64::from(matches!(text, "else" | "every"));
                 // Each import is compared with all earlier ones.
-                self.units += if text == "import" { self.tokens } else { self.names.len() as u64 };
+                self.units += if text == "import" { self.tokens } else { self.scope };
             }
             _ => {}
         }
         if self.outer_nesting.is_empty() {
             self.names.clear();
+            self.scope = 0;
         }
-        self.tokens += 1;
+        self.tokens += weight;
         // Deeper nesting has its own error.
-        self.units += 1u64 << self.nesting.min(NESTING_MAX);
+        self.units += weight << self.nesting.min(NESTING_MAX);
     }
 
     const fn total(&self) -> u64 {
-        self.units + self.bodies * self.most_names * SCOPE_COPY_COST
+        self.units + self.bodies * self.largest_scope * SCOPE_COPY_COST
     }
 }
 
@@ -158,7 +166,7 @@ pub(super) fn check_cost(modules: &[(&str, &str)], limit: u64) -> Result<(), Reg
         let (mut cost, mut rest, mut last) = (CompileCost::default(), source, Token::Separator(';'));
         while let Some((token, after)) = next_token(rest) {
             let read = rest.get(..rest.len() - after.len()).unwrap_or_default();
-            cost.add(last, token, read.rsplit(|c: char| c.is_whitespace() || c == '\0').next().unwrap_or_default());
+            cost.add(last, token, read);
             if cost.total() > left {
                 let message = "the policy would take too long to compile".to_owned();
                 let error = error_at(file, source.strip_suffix(after).unwrap_or_default(), message);

@@ -24,10 +24,12 @@ pub const WEIGHT_MAX: u64 = 2_000_000;
 pub(super) const GUARDED_WEIGHT_MAX: u64 = 2 * WEIGHT_MAX;
 /// Estimated compile cost of all modules of a new policy. A unit takes roughly a microsecond.
 pub(super) const COMPILE_COST_MAX: u64 = 2 * WEIGHT_MAX;
-/// The same for the cross-check, whose guards add variables and comprehensions.
+/// The same for the cross-check, whose guards add variables and comprehensions. This makes the estimate part of kernel version 13.
 pub(super) const GUARDED_COST_MAX: u64 = 2 * COMPILE_COST_MAX;
 /// The compile cost of one variable in one body's scope, which takes up to 300 bytes.
 pub(super) const SCOPE_COPY_COST: u64 = 4;
+/// A long token counts as one more for each this many bytes.
+pub(super) const TOKEN_BYTES: u64 = 32;
 /// Most columns of a source line.
 pub const COLUMNS_MAX: usize = 1_024;
 /// Most errors reported for one policy.

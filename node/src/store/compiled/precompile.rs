@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, Weak};
 use std::time::{Duration, Instant};
 
 use assent_kernel::bundle::{CompiledBundle, runtime_hash};
-use assent_kernel::command::{Command, CommandBody, RequestId, policy_commands};
+use assent_kernel::command::{Command, CommandBody, ControlCommand, RequestId, policy_commands};
 use assent_kernel::decide::{check_offer, policy_tenant, precompile, prepare};
 use assent_kernel::refusal::Refusal;
 use assent_kernel::state::{Compiled, CompiledRuntime, Record, StateKey, StateRead};
@@ -78,6 +78,9 @@ pub(crate) struct Precompiled {
     _turn: Option<Turn>,
 }
 
+/// The policies of a command, or the refusal of a new one that is too costly to compile.
+type Compilation = Result<Precompiled, Refusal>;
+
 /// The tenant's next policy command waits for this one, and is therefore compiled against the state that it leaves.
 pub(super) struct Turn {
     pub(super) guard: Option<OwnedMutexGuard<()>>,
@@ -138,7 +141,7 @@ impl StateRead for HoldingState<'_> {
 }
 
 /// Runs a compilation on a blocking thread. After a panic, apply compiles the policy again and the kernel refuses the command.
-async fn on_thread(compile: impl FnOnce() -> Option<Precompiled> + Send + 'static) -> Option<Precompiled> {
+async fn on_thread<T: Send + 'static>(compile: impl FnOnce() -> Option<T> + Send + 'static) -> Option<T> {
     tokio::task::spawn_blocking(compile)
         .await
         .inspect_err(|error| tracing::error!(%error, "could not precompile a policy"))
@@ -150,15 +153,19 @@ impl CompiledBundles {
         lock(&self.0.state).upgrade()
     }
 
-    /// Compiles the policy of a command in its tenant's turn. Compiles nothing if it has none, if its caller may not send it, or if it is too deep.
-    pub(crate) async fn precompile(&self, command: &Command) -> Result<Option<Precompiled>, TurnQueueFull> {
-        self.in_turn(command, !command.caller.tenant.is_system()).await
+    /// Compiles the policy of a command in its tenant's turn. Compiles nothing if it has none or its caller may not send it.
+    pub(crate) async fn precompile(&self, command: &Command) -> Result<Option<Compilation>, TurnQueueFull> {
+        self.in_turn(command, true).await
     }
 
-    /// Refuses an offer that [`Self::precompile`] has skipped, unless it is a repeat or shallow enough. A refusal that made it skip
+    /// Refuses an offer that [`Self::precompile`] has skipped, unless it is a repeat or within the limits. A refusal that made it skip
     /// the offer is final, because its cause may be gone when the offer is applied.
     pub(crate) fn check_skipped(&self, command: &Command) -> Result<(), Refusal> {
-        let (CommandBody::OfferBundle(_), Some(state)) = (&command.body, self.state()) else { return Ok(()) };
+        let has_source = match &command.body {
+            CommandBody::Control(control) => matches!(**control, ControlCommand::SetRuntimeRules { .. }),
+            body => matches!(body, CommandBody::OfferBundle(_)),
+        };
+        let Some(state) = self.state().filter(|_| has_source) else { return Ok(()) };
         match prepare(state.as_ref(), command)? {
             Some(_) => Ok(()),
             None => run_blocking(|| check_offer(state.as_ref(), command)),
@@ -180,8 +187,10 @@ impl CompiledBundles {
         self.0.scheduler.queue(tenant, false)?.try_lock_owned().map(Some).map_err(|_| TurnQueueFull)
     }
 
-    /// If `is_paced`, the turn outlasts the result by the time that compiling took, so that slower followers keep up.
-    async fn in_turn(&self, command: &Command, is_paced: bool) -> Result<Option<Precompiled>, TurnQueueFull> {
+    /// A command that `is_new` is not in the log yet. It is checked, and a tenant's turn outlasts the result by the time that compiling took, so
+    /// that slower followers keep up.
+    async fn in_turn(&self, command: &Command, is_new: bool) -> Result<Option<Compilation>, TurnQueueFull> {
+        let is_paced = is_new && !command.caller.tenant.is_system();
         let tenant = || policy_tenant(self.state()?.as_ref(), command);
         let Some(owner) = tenant() else { return Ok(None) };
         let guard = Some(self.0.scheduler.turn(owner, command.caller.tenant.is_system()).await?);
@@ -195,10 +204,11 @@ impl CompiledBundles {
         let compile = move || {
             let (_thread, begun) = (thread, Instant::now());
             let state = bundles.state()?;
-            check_offer(state.as_ref(), &command).ok()?;
-            let slots = HoldingState::precompile(state.as_ref(), &[command]);
+            let checked = if is_new { check_offer(state.as_ref(), &command) } else { Ok(()) };
+            let slots = checked.map(|()| HoldingState::precompile(state.as_ref(), &[command]));
             let pause = if is_paced { begun.elapsed() } else { Duration::ZERO };
-            Some(Precompiled { slots, _turn: Some(Turn { guard, pause }) })
+            let turn = Turn { guard, pause };
+            Some(slots.map(|slots| Precompiled { slots, _turn: Some(turn) }))
         };
         Ok(on_thread(compile).await)
     }
@@ -224,7 +234,7 @@ impl CompiledBundles {
             let CommandBody::OfferBundle(offer) = command.body else { return None };
             return tokio::task::spawn_blocking(move || self.prepare(&offer.source)).await.ok();
         }
-        let Precompiled { slots, _turn: turn } = self.in_turn(&command, false).await.ok()??;
+        let Precompiled { slots, _turn: turn } = self.in_turn(&command, false).await.ok()??.ok()?;
         drop((turn, command, waiting));
         let bytes = slots.iter().map(|slot| slot.weight.load(Ordering::Relaxed)).sum::<usize>();
         let _room = self.0.scheduler.appended_bytes.try_acquire_many(u32::try_from(bytes).ok()?).ok()?;
