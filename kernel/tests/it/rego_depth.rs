@@ -146,6 +146,10 @@ fn patterns_count_towards_compile_time() {
     let costly = rule(format!(r"(?i)\p{{Unknown}}{}", r"\pC".repeat(236)));
     let too_large: Vec<_> = (0..5).map(|n| rule(format!(r"\pL{{99}}{n}"))).collect();
     compile(&bundle(&costly)).unwrap();
+    // Cheap patterns must not use up the trial's budget for tables.
+    let cheap: Vec<_> = (0..20).map(|n| rule(format!("a{n}"))).collect();
+    let slow_table = bundle(&(costly.clone() + &cheap.concat() + &rule("(?:~?){2000}z".into())));
+    assert!(compile(&slow_table).unwrap_err()[0].message.contains("too long to compile"));
     let source = bundle(&(costly + &too_large.concat()));
     assert!(compile(&source).unwrap_err()[0].message.contains("too long to compile"));
     compile_named(&Meaning::default().hash(&source), &source).unwrap();

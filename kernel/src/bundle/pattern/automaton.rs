@@ -62,7 +62,11 @@ impl Pattern {
         size: PatternSize,
         table_bytes_max: usize,
     ) -> Result<Pattern, PatternError> {
-        let nfa = syntax::automaton(source, size)?;
+        Ok(Pattern::of(source, syntax::automaton(source, size)?, table_bytes_max))
+    }
+
+    /// The same from the pattern's NFA.
+    pub(super) fn of(source: &str, nfa: NFA, table_bytes_max: usize) -> Pattern {
         let table = table(&nfa, table_bytes_max);
         let bytes = table.as_ref().map_or_else(|| nfa.memory_usage(), Dense::memory_usage);
         let form = match table {
@@ -72,7 +76,7 @@ impl Pattern {
             },
             None => Form::Places(nfa),
         };
-        Ok(Pattern(Arc::new(Compiled { source: source.into(), form, bytes })))
+        Pattern(Arc::new(Compiled { source: source.into(), form, bytes }))
     }
 
     /// Bytes of the table; nothing when there is none.

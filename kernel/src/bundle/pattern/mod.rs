@@ -10,6 +10,7 @@ mod packed;
 mod path_lint;
 mod shared;
 mod syntax;
+mod table_cost;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "tests")]
 mod tests;

@@ -50,7 +50,7 @@ impl SharedPatterns {
     /// [`Pattern::compile`] for a policy's pattern.
     pub(super) fn compile(&self, source: &str, table_bytes_max: usize) -> Result<Pattern, PatternError> {
         if let Some(trial) = &mut self.index().trial {
-            return trial.compile(source);
+            return trial.compile(source, table_bytes_max);
         }
         let key = (source.to_owned(), table_bytes_max);
         let known = self.index().patterns.get(&key).and_then(Weak::upgrade);
