@@ -17,6 +17,8 @@ LEDGER = ORIGIN.replace("/", "_")
 
 
 class Case(unittest.TestCase):
+    maxDiff = None
+
     def setUp(self):
         self.cluster = Cluster(RUNS / self.id(), PROGRAMS)
         self.cluster.interval_seconds = 600

@@ -29,5 +29,8 @@ if [ "${1:-}" = --quick ]; then set -- test_buckets.OnMoto test_outsiders test_p
 # No credential or setting of whoever runs this reaches a test, and nothing asks a cloud's metadata service.
 unset "${!AWS_@}" "${!AZURE_@}" "${!GOOGLE_@}"
 export AWS_EC2_METADATA_DISABLED=true AWS_CONFIG_FILE=/dev/null AWS_SHARED_CREDENTIALS_FILE=/dev/null NO_PROXY=127.0.0.1 no_proxy=127.0.0.1
-rm -rf "$work/runs"
-ASSENT_RUNS=$work/runs PYTHONPATH=.. exec python -m unittest --verbose "$@"
+# The first module names the directory, so that a later suite does not delete the logs of one that failed.
+selection=$(basename -- "${1:-all}")
+runs=$work/runs/${selection%%.*}
+rm -rf "$runs"
+ASSENT_RUNS=$runs PYTHONPATH=.. exec python -m unittest --verbose "$@"
