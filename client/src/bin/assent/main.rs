@@ -191,7 +191,7 @@ fn main() -> ExitCode {
     };
     match runtime.block_on(run(cli)) {
         Ok(code) => code,
-        Err(error) => output::report(&login::store::with_remedy(error), json),
+        Err(error) => output::report(&connection::context::with_retry_advice(login::store::with_remedy(error)), json),
     }
 }
 

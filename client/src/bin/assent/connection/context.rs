@@ -2,12 +2,13 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use assent_ledger::ids::Origin;
 use assent_ledger::keys::PublicKey;
 use assent_sdk::settings::{ReloadingClient, Settings};
-use assent_sdk::{Client, Deadline, Trust};
+use assent_sdk::{Client, ClientError, Deadline, Trust};
 use clap::Args;
 use tokio::runtime::Handle;
 use zeroize::Zeroizing;
@@ -23,6 +24,21 @@ use crate::terminal::output::{CliError, Out};
 const DEADLINE_SECONDS: u64 = 15;
 /// The configuration of a folder.
 const IN_FOLDER: &str = ".assent/client.toml";
+
+/// Whether the running command refuses `--request-id`.
+static REFUSES_REQUEST_ID: AtomicBool = AtomicBool::new(false);
+
+/// Replaces the advice to retry with the request id, if the command would refuse that.
+pub fn with_retry_advice(mut error: CliError) -> CliError {
+    if let CliError::Client(ClientError::OutcomeUnknown { request_id, message, .. }) = &mut error
+        && REFUSES_REQUEST_ID.load(Ordering::Relaxed)
+        && request_id != "-"
+    {
+        *message = format!("{message} (request {request_id}; --deadline allows more time)");
+        "-".clone_into(request_id);
+    }
+    error
+}
 
 /// Flags before or after any command.
 #[derive(Debug, Default, Args)]
@@ -155,6 +171,7 @@ impl Context {
 
     /// Refuses an earlier attempt's id where a repetition would not be the same request; `what` says why.
     pub fn must_be_fresh(&self, what: &str) -> Result<(), CliError> {
+        REFUSES_REQUEST_ID.store(true, Ordering::Relaxed);
         match &self.global.request_id {
             None => Ok(()),
             Some(id) => Err(CliError::Usage(format!(
@@ -286,4 +303,19 @@ fn no_trust() -> CliError {
     CliError::Usage(
         "this command verifies signatures and needs root_key and origin in the configuration, or --root-key and --origin".to_owned(),
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_command_that_refuses_a_request_id_does_not_advise_one() {
+        let context = Context { global: Global::default(), acts_for_person: false };
+        assert!(context.must_be_fresh("it sends two requests").is_ok());
+        let [request_id, code, message] = ["r1", "TIMEOUT", "no response"].map(str::to_owned);
+        let text = with_retry_advice(ClientError::OutcomeUnknown { request_id, code, message, attempts: 3 }.into())
+            .to_string();
+        assert!(text.contains("(request r1;") && text.ends_with("may be recorded, check before you retry"), "{text}");
+    }
 }
