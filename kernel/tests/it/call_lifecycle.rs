@@ -59,12 +59,12 @@ pub fn pay(amount: i64) -> Evaluate {
     in_run("pay", &format!(r#"{{"amount":{amount}}}"#), "run-1")
 }
 
-fn for_user(user: &str, mut call: Evaluate) -> Evaluate {
+pub fn for_user(user: &str, mut call: Evaluate) -> Evaluate {
     call.context.conversation.end_user = Some(user.into());
     call
 }
 
-fn vote(world: &mut World, waiting: &PolicyDecision, action: ApprovalAction) -> CommandAnswer {
+pub fn vote(world: &mut World, waiting: &PolicyDecision, action: ApprovalAction) -> CommandAnswer {
     let approval = waiting.effects.approval.clone().unwrap();
     let vote = ApprovalCommand { approval, action, conditions: Vec::new(), justification: b"why?".to_vec() };
     world.send(ada(), CommandBody::Approval(Box::new(vote)))
@@ -99,7 +99,7 @@ pub fn attempt(world: &mut World, request: &Command, status: Completion) -> bool
     execute(world, me(), redeem).0 == Allow && execute(world, me(), ExecutionCommand::Complete(complete)).0 == Allow
 }
 
-fn runs(world: &mut World, call: Evaluate, status: Completion) -> bool {
+pub fn runs(world: &mut World, call: Evaluate, status: Completion) -> bool {
     let request = world.command(me(), evaluate(call));
     attempt(world, &request, status)
 }

@@ -118,6 +118,7 @@ mod signals;
 mod signed_approvals;
 mod spans;
 mod stored_limits;
+mod stored_limits_of_calls;
 mod sums;
 mod tick_bounds;
 mod version_10;
