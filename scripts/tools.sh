@@ -60,14 +60,20 @@ cargo_install() {
         cargo install --quiet --locked --debug --root "$TOOLS/cargo-$1-$2" "$1@$2" "${@:3}"
 }
 
-# apt_install PACKAGE...: installs Debian packages, or skips the suite if that is not possible. Check with `has` first.
-apt_install() {
+root_apt() {
     local run=(env DEBIAN_FRONTEND=noninteractive)
     ((EUID == 0)) || run=(sudo --non-interactive "${run[@]}")
-    "${run[@]}" apt-get --version >/dev/null 2>&1 || skip "needs root and apt-get to install: $*"
+    "${run[@]}" apt-get "$@"
+}
+
+can_apt_install() { root_apt --version >/dev/null 2>&1; }
+
+# apt_install PACKAGE...: installs Debian packages, or skips the suite if that is not possible. Check with `has` first.
+apt_install() {
+    can_apt_install || skip "needs root and apt-get to install: $*"
     (
         flock 9
-        "${run[@]}" apt-get update --quiet=2 && "${run[@]}" apt-get install --quiet=2 --no-install-recommends "$@"
+        root_apt update --quiet=2 && root_apt install --quiet=2 --no-install-recommends "$@"
     ) 9>"$TOOLS/apt.lock" >&2
 }
 
@@ -78,6 +84,9 @@ deb_unpack() {
 }
 
 download_deb() { (mkdir "$2" && cd "$2" && apt-get download --quiet=2 "$1" && dpkg --extract ./*.deb . && ln -s usr/bin bin); }
+
+# need_go PROGRAM: provides Go to build PROGRAM, or skips the suite.
+need_go() { has go || conda_install go-nocgo=1.26 || skip "needs Go or micromamba to install $1"; }
 
 # run_npm ARGUMENT...: runs an npm command that installs packages.
 run_npm() {

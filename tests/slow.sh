@@ -78,6 +78,7 @@ kubernetes() {
         KUBE_PROGRAMS=$(conda_install kubernetes-{server,node,client}=1.34 kubernetes-helm=3 etcd coredns && echo "${PATH%%:*}")
         export KUBE_PROGRAMS
     fi
+    [[ -n ${KUBE_PROGRAMS:-} || -e ${XDG_CACHE_HOME:-$HOME/.cache}/assent-kube/version ]] || need_go Kubernetes
     build_release
     scripts/image.py "$target/assent.tar" "$release"
     tests/kubernetes/identity.py "$target/kube-identity" "$release"
@@ -94,7 +95,8 @@ case $1 in
     chaos) ASSENT_SEEDS=${ASSENT_SEEDS:-60} rust_tests "${cargo_test[@]}" --test it nemesis:: -- --nocapture ;;
     compat)
         # The flags are compared by their reference pages, so those must match the binaries.
-        rust_tests "${cargo_test[@]}" --quiet --bin assent --test it reference::
+        rust_tests "${cargo_test[@]}" --quiet --bin assent reference::
+        rust_tests "${cargo_test[@]}" --quiet --test it reference::
         tests/compat/check.sh "$target/compat" "$debug"
         ;;
     frameworks-python) python_frameworks ;;

@@ -8,7 +8,8 @@ source "$(dirname "$0")/../../scripts/tools.sh"
 begin_check 1 2 "$@"
 
 pip_install "$work/venv" -r requirements.txt
-has promtool || deb_unpack prometheus
+if [[ -e $TOOLS/deb-prometheus/.installed ]] || can_apt_install; then has promtool || deb_unpack prometheus; fi
 bin=$work/venv/bin
 "$bin/mypy" --config-file= --strict --ignore-missing-imports --cache-dir "$work/mypy" .
 "$bin/python" -m unittest
+has promtool || skip "the chart tests passed; the alert rule tests need promtool"

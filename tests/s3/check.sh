@@ -15,8 +15,10 @@ servers() {
     if [[ $# = 0 || "$* " =~ OnCeph|test_buckets\  ]]; then
         has radosgw ceph-mon ceph-osd || apt_install radosgw ceph-mon ceph-osd
     fi
-    has minio || conda_install minio-server=2025.01.20.14.49.07 ||
+    if ! has minio && ! conda_install minio-server=2025.01.20.14.49.07; then
+        need_go MinIO
         GOBIN=$work/bin go install github.com/minio/minio@v0.0.0-20260212201848-7aac2a2c5b7c
+    fi
     if [[ $# = 0 || $* = *test_containers* ]]; then
         has azurite-blob || run_npm install --prefix "$work" azurite@3.35.0
     fi

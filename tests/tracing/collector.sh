@@ -10,7 +10,7 @@ name=otelcol-$(cat - collector.yaml <<<"$BUILDER" | sha256sum | cut -c 1-12)
 
 build() {
     PATH=$PATH:/usr/local/go/bin
-    has go || conda_install go-nocgo=1.26 || skip "needs Go to build the OpenTelemetry Collector"
+    need_go "the OpenTelemetry Collector"
     mkdir "$TOOLS/$name" &&
         sed "s|^dist:|dist:\n  output_path: $TOOLS/$name/bin|" collector.yaml >"$TOOLS/$name/collector.yaml" &&
         go run "$BUILDER" --config "$TOOLS/$name/collector.yaml"
