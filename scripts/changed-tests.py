@@ -10,7 +10,7 @@ from pathlib import Path
 GENERATED = [
     "package(assent-proto)",
     "test(/(^|::)(reference|openapi|generated|reasons_page|dare_vectors|vectors_[a-z_]+)::/)",
-    "test(/^frozen::/)",
+    "test(/^(frozen|call_model::export)::/)",
 ]
 # Files outside the crates, and the tests that depend on them.
 SHARED = {

@@ -62,19 +62,21 @@ class Runner:
             exited = pool.submit(os.wait4, pid, 0)
             while wait([exited], 1).not_done and not self.stopped and time.monotonic() < start + self._timeout_seconds:
                 pass
+            # A suite may handle SIGTERM and exit with 0.
+            was_stopped = not exited.done()
             end_group(pid)
         _, status, usage = exited.result()
         self.running.remove(name)
         code, seconds = os.waitstatus_to_exitcode(status), time.monotonic() - start
         lines = log.read_text(errors="replace").strip().splitlines()
         shown: list[str] = []
-        if code == 0:
-            outcome, note = "passed", ""
+        if was_stopped or code not in (0, SKIPPED):
+            cause = "timed out" if seconds >= self._timeout_seconds else f"exit status {code}"
+            outcome, note, shown = "FAILED", f"{cause}; see {log}", lines[-FAILURE_LINES:]
         elif code == SKIPPED:
             outcome, note = "skipped", "".join(lines[-1:])
         else:
-            cause = "timed out" if seconds >= self._timeout_seconds else f"exit status {code}"
-            outcome, note, shown = "FAILED", f"{cause}; see {log}", lines[-FAILURE_LINES:]
+            outcome, note = "passed", ""
         print("\n".join([*shown, f"==> {name}: {outcome} in {seconds:.0f} s"]), flush=True)
         return Result(name, outcome, seconds, usage.ru_utime + usage.ru_stime, note)
 
