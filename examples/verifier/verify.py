@@ -386,6 +386,17 @@ def find_spans(folder: Path, origin: str | None) -> list[Path]:
             break
     if len(names := sorted({path.parent.parent.name for path in places})) > 1:
         raise SeveralArchives(f"{folder} has several archives ({', '.join(names)}); give --origin, or one of these directories")
+    return shared_spans(places[0].parent.parent) + places if places else []
+
+
+def shared_spans(archive: Path) -> list[Path]:
+    """The span directories of earlier archives that a lineage's archive refers to."""
+    places, start, ledger = [], 0, archive.resolve().parent
+    for line in (archive / "shared").read_text().splitlines()[1:] if (archive / "shared").is_file() else []:
+        end, lineage = map(int, line.split())
+        found = (ledger / f"from-{lineage}" if lineage else ledger).glob("spans*/*-*")
+        places += [path for path in found if re.fullmatch(r"\d{20}-\d{20}", path.name) and start < int(path.name[21:]) <= end]
+        start = end
     return places
 
 

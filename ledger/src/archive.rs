@@ -4,6 +4,7 @@ mod base;
 mod framing;
 mod map_path;
 mod names;
+mod shared;
 mod span_map;
 
 pub use base::{Base, BaseError, KeyChange};
@@ -12,6 +13,7 @@ pub use framing::{
 };
 pub use map_path::MapPathFile;
 pub use names::{Layout, ObjectName, SpanFolder, SpanName, SpanObject, ledger_prefix};
+pub use shared::SharedSpans;
 pub use span_map::{Part, SpanMap, TenantLine, TenantParts, Unpacked};
 
 /// Why a name or an object's bytes are not accepted.

@@ -3,7 +3,6 @@
 //! Whoever can write to the storage can put anything into this folder, for good. So only what a trusted outsider has signed decides a verdict.
 
 use std::collections::VecDeque;
-use std::fs;
 
 use assent_ledger::ids::{Time, TreeSize};
 use assent_ledger::limits::ATTESTATION_BYTES_MAX;
@@ -46,15 +45,9 @@ pub(crate) struct Attestations {
 
 impl Attestations {
     pub fn list(ledger: &LedgerDir) -> Result<Attestations, VerifyError> {
-        let (path, mut names) = (ledger.dir.join(FOLDER), Vec::new());
-        let failed = |source| VerifyError::Io { path: path.clone(), source };
-        if path.is_dir() {
-            for entry in fs::read_dir(&path).map_err(failed)? {
-                let entry = entry.map_err(failed)?;
-                let name = entry.file_name().to_str().and_then(AttestationName::parse);
-                names.extend(name.filter(|_| entry.file_type().is_ok_and(|kind| kind.is_file())));
-            }
-        }
+        let entries = ledger.entries(FOLDER, |name| Some(AttestationName::parse(name)?.size))?;
+        let files = entries.iter().filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_file()));
+        let mut names: Vec<_> = files.filter_map(|file| AttestationName::parse(file.file_name().to_str()?)).collect();
         names.sort_unstable();
         Ok(Attestations { left: names.into(), ..Attestations::default() })
     }
@@ -99,7 +92,8 @@ impl Walker<'_> {
     fn attest_until(&mut self, start: u64, size: u64) -> Result<(), VerifyError> {
         while let Some(name) = self.attestations.left.front().copied().filter(|name| name.size.0 <= size) {
             self.attestations.left.pop_front();
-            let path = self.ledger.dir.join(FOLDER).join(name.to_string());
+            let archive = self.ledger.at(name.size);
+            let path = archive.dir.join(FOLDER).join(name.to_string());
             let bytes = read_capped(&path, ATTESTATION_BYTES_MAX).map_err(|source| VerifyError::Io { path, source })?;
             let found = match self.options.attesters.read(&name, &bytes.unwrap_or_default()) {
                 Ok(Some(attestation)) => self.compare(start, attestation),
@@ -113,7 +107,7 @@ impl Walker<'_> {
             let is_notice = found.kind.verdict() == crate::Verdict::Valid;
             let list = if is_notice { &mut self.notices } else { &mut self.attestations.contradictions };
             if list.len() < NOTICES_MAX {
-                list.push(found.at(format!("{}/{FOLDER}/{name}", self.ledger.prefix)));
+                list.push(found.at(format!("{}/{FOLDER}/{name}", archive.prefix)));
             }
         }
         Ok(())

@@ -1,7 +1,6 @@
 //! Reading bases, and comparing them with the history before them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 
 use assent_ledger::archive::Base;
 use assent_ledger::endorse::{EndorsedKey, Keyring};
@@ -15,19 +14,19 @@ use crate::VerifyError;
 use crate::content::Content;
 use crate::expiry::class_end;
 use crate::finding::{Finding, Kind};
-use crate::layout::{LedgerDir, SpanDir, read_capped};
+use crate::layout::{LedgerDir, SpanDir, is_file, read_capped};
 use crate::walk::Walker;
 
 /// The checkpoint sizes of the bases that exist.
 pub(crate) fn list(ledger: &LedgerDir) -> BTreeSet<TreeSize> {
-    let entries = fs::read_dir(ledger.dir.join(Base::FOLDER)).into_iter().flatten().flatten();
+    let entries = ledger.entries(Base::FOLDER, Base::size_of).into_iter().flatten();
     let sizes = entries.filter_map(|entry| Base::size_of(entry.file_name().to_str()?));
-    sizes.filter(|size| fs::symlink_metadata(ledger.dir.join(Base::path(*size))).is_ok_and(|it| it.is_file())).collect()
+    sizes.filter(|size| is_file(&ledger.at(*size).dir.join(Base::path(*size)))).collect()
 }
 
 /// A listed base, or why it is malformed.
 pub(crate) fn read(ledger: &LedgerDir, size: TreeSize) -> Result<Result<Base, String>, VerifyError> {
-    let path = ledger.dir.join(Base::path(size));
+    let path = ledger.at(size).dir.join(Base::path(size));
     Ok(match read_capped(&path, BASE_BYTES_MAX).map_err(|source| VerifyError::Io { path, source })? {
         Some(bytes) => String::from_utf8_lossy(&bytes).parse::<Base>().map_err(|error| error.to_string()),
         None => Err(format!("the base exceeds the limit of {BASE_BYTES_MAX} bytes")),
@@ -61,7 +60,7 @@ fn share_subtrees(one: &Frontier, other: &Frontier) -> bool {
 
 impl Walker<'_> {
     pub(crate) fn base_finding(&self, span: &SpanDir, kind: Kind, detail: impl Into<String>) -> Finding {
-        Finding::new(kind, span.start(), detail).at(format!("{}/{}", self.ledger.prefix, Base::path(span.name.end)))
+        Finding::new(kind, span.start(), detail).at(format!("{}/{}", self.ledger.at(span.name.end).prefix, Base::path(span.name.end)))
     }
 
     /// The ends of all chains that the verified spans show.

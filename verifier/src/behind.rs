@@ -46,7 +46,7 @@ impl Walker<'_> {
             let next = rest.get(number + 1);
             if let Some(finding) = misplaced(*folder, next, due) {
                 previous = None;
-                findings.push(finding.at(format!("{}/{folder}", ledger.prefix)));
+                findings.push(finding.at(format!("{}/{folder}", ledger.at(folder.span.end).prefix)));
             }
             due = due.max(folder.span.end.0);
             let mut span = open_span(ledger, *folder)?;

@@ -5,8 +5,8 @@ use std::fs;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use assent_ledger::archive::{Layout, SpanFolder, SpanName, SpanObject, ledger_prefix};
-use assent_ledger::ids::Origin;
+use assent_ledger::archive::{Layout, SharedSpans, SpanFolder, SpanName, SpanObject, ledger_prefix};
+use assent_ledger::ids::{Origin, TreeSize};
 use assent_ledger::keys::PublicKey;
 use assent_ledger::limits::{LINEAGE_BYTES_MAX, NOTE_BYTES_MAX};
 use assent_ledger::lineage::{self, Lineage, LineageNote};
@@ -25,6 +25,57 @@ pub struct LedgerDir {
     pub dir: PathBuf,
     /// The lineage that went on without anchored entries, and began this archive for that.
     pub lineage: Option<Lineage>,
+    /// The part of this archive that is in earlier archives.
+    shared: SharedSpans,
+}
+
+impl LedgerDir {
+    /// A directory that shares nothing.
+    pub fn new(prefix: String, dir: PathBuf) -> LedgerDir {
+        LedgerDir { prefix, dir, lineage: None, shared: SharedSpans::default() }
+    }
+
+    /// The archive with the span, base and attestations of a checkpoint size.
+    pub fn at(&self, size: TreeSize) -> LedgerDir {
+        self.of_lineage(self.shared.lineage_at(size))
+    }
+
+    /// The entries of a subdirectory, with the shared ones. `size_of` gives the checkpoint size that a name belongs to.
+    pub fn entries(&self, name: &str, size_of: fn(&str) -> Option<TreeSize>) -> Result<Vec<fs::DirEntry>, VerifyError> {
+        let mut found = Vec::new();
+        for lineage in self.shared.lineages_from(TreeSize(0)).into_iter().map(Some).chain([None]) {
+            let dir = self.of_lineage(lineage).dir.join(name);
+            let failed = |source| VerifyError::Io { path: dir.clone(), source };
+            for entry in is_dir(&dir).then(|| fs::read_dir(&dir)).transpose().map_err(failed)?.into_iter().flatten() {
+                let entry = entry.map_err(failed)?;
+                let size = entry.file_name().to_str().and_then(size_of);
+                found.extend(size.is_none_or(|size| self.shared.lineage_at(size) == lineage).then_some(entry));
+            }
+        }
+        Ok(found)
+    }
+
+    /// An earlier archive, or this one for `None`.
+    fn of_lineage(&self, lineage: Option<u32>) -> LedgerDir {
+        let Some(number) = lineage else { return LedgerDir::new(self.prefix.clone(), self.dir.clone()) };
+        let (ledger, dir) = (self.prefix.split('/').next().unwrap_or_default(), self.dir.join(".."));
+        if number == 0 {
+            return LedgerDir::new(ledger.to_owned(), dir);
+        }
+        let folder = lineage::archive_folder(number);
+        LedgerDir::new(format!("{ledger}/{folder}"), dir.join(folder))
+    }
+
+    fn with_shared(self) -> Result<LedgerDir, VerifyError> {
+        let path = self.dir.join(SharedSpans::FILE);
+        if !is_file(&path) {
+            return Ok(self);
+        }
+        let malformed = || io::Error::other("the list of shared spans is malformed, or its line endings were converted");
+        let parse = |bytes: Option<Vec<u8>>| bytes.and_then(|bytes| SharedSpans::parse(&bytes)).ok_or_else(malformed);
+        let shared = read_capped(&path, LINEAGE_BYTES_MAX).and_then(parse);
+        Ok(LedgerDir { shared: shared.map_err(|source| VerifyError::Io { path, source })?, ..self })
+    }
 }
 
 /// One span's directory and what lies in it.
@@ -102,7 +153,7 @@ pub fn find_ledger(
             break;
         }
         let named = |dir: &PathBuf| {
-            Some(LedgerDir { prefix: dir.file_name()?.to_str()?.to_owned(), dir: dir.clone(), lineage: None })
+            Some(LedgerDir::new(dir.file_name()?.to_str()?.to_owned(), dir.clone()))
         };
         found = level.iter().filter(|dir| is_ledger(dir)).filter_map(named).collect();
         if found.is_empty() {
@@ -118,7 +169,7 @@ pub fn find_ledger(
         let names = found.iter().map(|l| l.prefix.as_str()).collect::<Vec<_>>().join(", ");
         return Err(VerifyError::SeveralLedgers { names });
     }
-    Ok(found.pop().map(|ledger| newest_archive(ledger, root_key)))
+    found.pop().map(|ledger| newest_archive(ledger, root_key).with_shared()).transpose()
 }
 
 fn is_ledger(dir: &Path) -> bool {
@@ -142,7 +193,7 @@ fn subdirectories(dir: &Path) -> io::Result<Vec<PathBuf>> {
 
 /// A ledger's own directory, which may have any name. Its prefix, which selects the lineage notes, comes from its first checkpoint or a base.
 fn renamed_ledger(dir: &Path) -> LedgerDir {
-    let ledger = LedgerDir { prefix: ".".to_owned(), dir: dir.to_path_buf(), lineage: None };
+    let ledger = LedgerDir::new(".".to_owned(), dir.to_path_buf());
     let origin = || {
         let span = open_span(&ledger, *list_spans(&ledger).ok()?.0.first()?).ok()?;
         let path = span.has(&SpanObject::Checkpoint).then(|| span.path(&SpanObject::Checkpoint))?;
@@ -160,7 +211,7 @@ pub fn has_converted_line_endings(ledger: &LedgerDir, shown: &str) -> bool {
     let Some(path) = shown.strip_prefix(&ledger.prefix).and_then(|path| path.strip_prefix('/')) else { return false };
     let path = ledger.dir.join(path);
     let path = if is_dir(&path) { path.join(SpanObject::Manifest.to_string()) } else { path };
-    if !fs::symlink_metadata(&path).is_ok_and(|found| found.is_file()) {
+    if !is_file(&path) {
         return false;
     }
     let text = read_capped(&path, NOTE_BYTES_MAX).ok().flatten().and_then(|bytes| String::from_utf8(bytes).ok());
@@ -179,12 +230,15 @@ fn newest_archive(ledger: LedgerDir, root_key: &PublicKey) -> LedgerDir {
         let (lineage, folder) = (note.lineage, lineage::archive_folder(*number));
         let is_this = lineage.number == *number && ledger_prefix(&lineage.origin) == ledger.prefix;
         (is_this && lineage.lost.is_some()).then(|| LedgerDir {
-            prefix: format!("{}/{folder}", ledger.prefix),
-            dir: ledger.dir.join(folder),
             lineage: Some(lineage),
+            ..LedgerDir::new(format!("{}/{folder}", ledger.prefix), ledger.dir.join(&folder))
         })
     };
     numbers.iter().rev().find_map(begun).unwrap_or(ledger)
+}
+
+pub fn is_file(path: &Path) -> bool {
+    fs::symlink_metadata(path).is_ok_and(|found| found.is_file())
 }
 
 fn is_dir(path: &Path) -> bool {
@@ -195,13 +249,7 @@ fn is_dir(path: &Path) -> bool {
 pub fn list_spans(ledger: &LedgerDir) -> Result<(Vec<SpanFolder>, Vec<String>), VerifyError> {
     let (mut folders, mut unknown) = (Vec::new(), Vec::new());
     for layout in Layout::ALL {
-        let dir = ledger.dir.join(layout.folder());
-        if !is_dir(&dir) {
-            continue;
-        }
-        let failed = |source| VerifyError::Io { path: dir.clone(), source };
-        for entry in fs::read_dir(&dir).map_err(failed)? {
-            let entry = entry.map_err(failed)?;
+        for entry in ledger.entries(layout.folder(), |name| Some(name.parse::<SpanName>().ok()?.end))? {
             let text = entry.file_name().to_string_lossy().into_owned();
             match text.parse::<SpanName>() {
                 Ok(span) if entry.file_type().is_ok_and(|t| t.is_dir()) => folders.push(SpanFolder { span, layout }),
@@ -217,6 +265,7 @@ pub fn list_spans(ledger: &LedgerDir) -> Result<(Vec<SpanFolder>, Vec<String>), 
 /// Lists one span's objects.
 pub fn open_span(ledger: &LedgerDir, folder: SpanFolder) -> Result<SpanDir, VerifyError> {
     let SpanFolder { span: name, layout } = folder;
+    let ledger = ledger.at(name.end);
     let dir = ledger.dir.join(folder.to_string());
     let shown = format!("{}/{folder}", ledger.prefix);
     let (present, unknown, debris, packs) = (Vec::new(), Vec::new(), Vec::new(), Packs::default());

@@ -1,7 +1,7 @@
 //! Reads the parts of a base's state: encrypted from an archive, or decrypted from an export.
 
 use std::io::{self, Read};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use assent_kernel::event::EventBody;
 use assent_kernel::replay::{BaseError, Recorded};
@@ -13,7 +13,7 @@ use assent_ledger::ids::{Seq, TenantId, TreeSize};
 
 use super::Task;
 use crate::PayloadKeys;
-use crate::layout::read_capped;
+use crate::layout::{LedgerDir, is_file, read_capped};
 use crate::stream::Place;
 
 /// The reason why a replay cannot start from a base.
@@ -39,7 +39,7 @@ pub enum UnusableBase {
 
 /// The parts of one base.
 pub struct BaseParts<'a> {
-    root: &'a Path,
+    root: PathBuf,
     size: TreeSize,
     digest: Hash,
     /// `None` for an export.
@@ -48,11 +48,12 @@ pub struct BaseParts<'a> {
 
 impl<'a> BaseParts<'a> {
     /// `root` is the export, or the ledger's directory in the archive.
-    pub fn open(task: &'a Task, root: &'a Path, seal: &Recorded) -> Result<Self, UnusableBase> {
+    pub fn open(task: &'a Task, root: &LedgerDir, seal: &Recorded) -> Result<Self, UnusableBase> {
         let Some(EventBody::SpanSealed(body)) = &seal.body else { return Err(BaseError::NoSeal.into()) };
-        let mut parts = BaseParts { root, size: seal.entry.seq.size_after(), digest: body.state_digest, archive: None };
+        let size = seal.entry.seq.size_after();
+        let mut parts = BaseParts { root: root.at(size).dir, size, digest: body.state_digest, archive: None };
         if task.verify.is_some() {
-            let index = read_file(&root.join(index_path(parts.size)), |path| read_capped(path, INDEX_BYTES_MAX))?;
+            let index = read_file(&parts.root.join(index_path(size)), |path| read_capped(path, INDEX_BYTES_MAX))?;
             let index = index.ok_or(UnusableBase::NotArchived)?.and_then(|bytes| StateIndex::parse(&bytes));
             parts.archive = Some((index.ok_or_else(|| damaged("the index is malformed"))?, &task.keys));
         }
@@ -88,8 +89,7 @@ impl<'a> BaseParts<'a> {
 
 /// `None` unless the path is a regular file.
 fn read_file<T>(path: &Path, read: impl FnOnce(&Path) -> io::Result<T>) -> Result<Option<T>, UnusableBase> {
-    let is_file = path.symlink_metadata().is_ok_and(|found| found.is_file());
-    is_file.then(|| read(path)).transpose().map_err(|error| damaged(format!("cannot read {}: {error}", path.display())))
+    is_file(path).then(|| read(path)).transpose().map_err(|error| damaged(format!("cannot read {}: {error}", path.display())))
 }
 
 fn damaged(cause: impl std::fmt::Display) -> UnusableBase {

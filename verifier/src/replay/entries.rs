@@ -53,7 +53,8 @@ impl<'a> Entries<'a> {
         }
         names.check(task)?;
         let entries = Entries::start(task, payloads, skipped)?;
-        let root = if let Source::Archive { ledger, .. } = &entries.source { &ledger.dir } else { &task.dir };
+        let export = LedgerDir::new(String::new(), task.dir.clone());
+        let root = if let Source::Archive { ledger, .. } = &entries.source { ledger } else { &export };
         let start = start::choose(task, root, &survey)?;
         let tenant = start.tenant.as_ref().map(ToString::to_string).or_else(|| task.tenant.clone());
         Ok((Entries { tenant, from: start.state.start(), ..entries }, start))

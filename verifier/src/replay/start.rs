@@ -1,7 +1,5 @@
 //! Chooses where a replay starts: the newest usable base before the period, else entry 0, else the oldest usable base within the period.
 
-use std::path::Path;
-
 use assent_kernel::dare::Json;
 use assent_kernel::replay::BaseState;
 use assent_ledger::base_state::BASELINE_PART;
@@ -10,6 +8,7 @@ use assent_ledger::ids::{Seq, TenantId};
 use super::base_parts::{BaseParts, UnusableBase};
 use super::survey::{Base, Chain, Survey};
 use super::{ReplayError, Task};
+use crate::layout::LedgerDir;
 
 /// The most unusable bases that the output names.
 const NOTES_MAX: usize = 3;
@@ -49,7 +48,7 @@ impl Coverage {
 }
 
 /// Finds the start. A run of one tenant is replayed without the other tenants if that covers more of it.
-pub fn choose(task: &Task, root: &Path, survey: &Survey) -> Result<Start, ReplayError> {
+pub fn choose(task: &Task, root: &LedgerDir, survey: &Survey) -> Result<Start, ReplayError> {
     let search = Search { task, root, survey, only: task.selection.tenant.as_ref() };
     let found = search.run();
     let selected: Vec<_> = survey.chains.iter().filter(|(_, chain)| chain.is_selected).collect();
@@ -65,7 +64,7 @@ pub fn choose(task: &Task, root: &Path, survey: &Survey) -> Result<Start, Replay
 
 struct Search<'a> {
     task: &'a Task,
-    root: &'a Path,
+    root: &'a LedgerDir,
     survey: &'a Survey,
     only: Option<&'a TenantId>,
 }

@@ -87,7 +87,7 @@ impl BucketCheck {
             self.archives = task.lineages.archives().await?;
         }
         let mut held = vec![false; spans.len()];
-        // A restore copies objects without their flags, and the originals need the same keys.
+        // Restores of earlier releases copied objects without their flags, and the originals need the same keys.
         for archive in &self.archives {
             let reads: Vec<_> = spans.iter().map(|span| is_held(task, archive, known, &self.tenant, *span)).collect();
             let results = try_join_all(reads).await?;

@@ -5,9 +5,8 @@ use assent_ledger::ids::{Time, TreeSize};
 use assent_ledger::limits::ATTESTATION_BYTES_MAX;
 use assent_ledger::witness::{AttestationKind, AttestationName, FOLDER};
 use assent_storage::StoredObject;
-use futures::TryStreamExt;
 
-use super::{AnchorError, AnchorTarget, below};
+use super::{AnchorError, AnchorTarget};
 
 impl AnchorTarget {
     /// Keeps an attestation of an anchored span's checkpoint, under the lock of that checkpoint.
@@ -19,7 +18,8 @@ impl AnchorTarget {
         bytes: Vec<u8>,
     ) -> Result<(), AnchorError> {
         let objects: Vec<SpanObject> = self.objects_of(span).await?.into_keys().collect();
-        let path = format!("{}/{FOLDER}/{}", self.prefix, AttestationName::of(span.end, kind, &bytes));
+        let path = format!("{FOLDER}/{}", AttestationName::of(span.end, kind, &bytes));
+        let path = self.locate(span.end, &path).await?;
         let sealed = self.lock_start(sealed).await?;
         self.write(&path, bytes.into(), self.shared_lock(&objects, sealed)).await
     }
@@ -30,16 +30,17 @@ impl AnchorTarget {
         from: TreeSize,
         mut to: Option<TreeSize>,
     ) -> Result<Vec<(AttestationName, StoredObject)>, AnchorError> {
-        let place = format!("{}/{FOLDER}", self.prefix);
-        let (mut objects, mut found) = (self.storage().await?.list(&place, &format!("{:020}", from.0)), Vec::new());
-        while let Some(object) = objects.try_next().await? {
-            let name = AttestationName::parse(below(&place, &object));
-            let Some(name) = name.filter(|_| object.length <= ATTESTATION_BYTES_MAX as u64) else { continue };
-            if name.size > *to.get_or_insert(name.size) {
-                break;
+        let parse = |path: &str| AttestationName::parse(path).map(|name| (name.size, name));
+        let mut found = Vec::new();
+        let add = |name: AttestationName, object: StoredObject| {
+            if object.length > ATTESTATION_BYTES_MAX as u64 {
+                return true;
             }
-            found.push((name, object));
-        }
+            let is_wanted = name.size <= *to.get_or_insert(name.size);
+            found.extend(is_wanted.then_some((name, object)));
+            is_wanted
+        };
+        self.walk(FOLDER, from.0, parse, add).await?;
         Ok(found)
     }
 }

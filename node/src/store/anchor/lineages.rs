@@ -1,10 +1,9 @@
 //! The lineage notes stored beside the spans, and the new archive that a lineage can start.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use assent_kernel::state::keys::LedgerRecord;
-use assent_ledger::archive::SpanObject;
-use assent_ledger::ids::{Seq, TreeSize};
 use assent_ledger::limits::LINEAGE_BYTES_MAX;
 use assent_ledger::lineage::{self, LineageNote};
 use assent_storage::{StorageError, StoredObject};
@@ -15,31 +14,7 @@ use super::{AnchorError, AnchorTarget};
 impl AnchorTarget {
     /// The new archive that a lineage has started.
     pub fn of_lineage(&self, number: u32) -> Self {
-        let prefix = format!("{}/{}", self.ledger, lineage::archive_folder(number));
-        AnchorTarget { prefix, ..self.clone() }
-    }
-
-    /// Takes over the spans and bases that another archive still has up to a size. Their locks count from when they were first written.
-    ///
-    /// A crash in between leaves some of them; the next try finds these as they are.
-    pub async fn begin_with(&self, before: &AnchorTarget, until: TreeSize) -> Result<(), AnchorError> {
-        let bases = before.bases(TreeSize(0), until).await?;
-        for folder in before.spans_from(Seq(0)).await?.into_iter().filter(|folder| folder.span.end <= until) {
-            let objects = before.objects(folder).await?;
-            let names: Vec<SpanObject> = objects.keys().copied().collect();
-            let written = objects.values().map(|object| object.written).max().unwrap_or_default();
-            let mut upload = self.upload(folder, &names, written).await?;
-            let first = bases.partition_point(|(size, _)| *size < folder.span.end);
-            for (_, object) in bases.iter().skip(first).take_while(|(size, _)| *size == folder.span.end) {
-                upload.copy_base(before, object).await?;
-            }
-            for (name, object) in objects {
-                if let Some(bytes) = before.read_unless_deleted(&object).await? {
-                    upload.put(name, bytes).await?;
-                }
-            }
-        }
-        Ok(())
+        AnchorTarget { lineage: number, shared: Arc::default(), ..self.clone() }
     }
 
     /// Whether no span of this ledger is there yet: a ledger is never begun over a prefix that it does not know.
@@ -112,7 +87,7 @@ pub async fn signed(anchor: &AnchorTarget, ledger: &LedgerRecord) -> Result<Vec<
 mod tests {
     use super::*;
     use assent_ledger::hash::empty_root;
-    use assent_ledger::ids::{NodeId, Origin, Time};
+    use assent_ledger::ids::{NodeId, Origin, Time, TreeSize};
     use assent_ledger::keys::SecretKey;
     use assent_ledger::lineage::{Founder, Lineage, Lost};
 

@@ -7,15 +7,16 @@ mod attestations;
 mod base_state;
 mod bases;
 mod lineages;
+mod shared;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_ledger::archive::{Layout, SpanFolder, SpanMap, SpanName, SpanObject, ledger_prefix};
+use assent_ledger::archive::{Layout, SharedSpans, SpanFolder, SpanMap, SpanName, SpanObject, ledger_prefix};
 use assent_ledger::hash::{Hash, sha256};
-use assent_ledger::ids::{Origin, Seq, Time};
+use assent_ledger::ids::{Origin, Seq, Time, TreeSize};
 use assent_ledger::limits::{NOTE_BYTES_MAX, SPAN_TENANTS_MAX};
 use assent_ledger::lineage::LineageError;
 use assent_storage::{Location, Lock, Storage, StorageError, StoredObject, WriteConfirmation};
@@ -67,8 +68,9 @@ pub struct AnchorTarget {
     locks: Option<LockSettings>,
     /// The ledger's prefix, below which the lineages' notes lie.
     ledger: String,
-    /// The prefix of its spans: the same, or that of the new archive that a lineage has started.
-    prefix: String,
+    /// The lineage that started this archive; 0 for the ledger's first.
+    lineage: u32,
+    shared: Arc<OnceCell<SharedSpans>>,
     storage: Arc<OnceCell<Storage>>,
     puts_only_if_absent: Arc<OnceCell<bool>>,
 }
@@ -94,7 +96,7 @@ impl SpanUpload<'_> {
             }
             _ => self.shared,
         };
-        let path = self.target.path(self.folder, object);
+        let path = self.target.path(self.folder, object).await?;
         Ok(self.target.storage().await?.put(&path, self.there.remove(&object), bytes, lock).await?)
     }
 
@@ -117,8 +119,8 @@ impl AnchorTarget {
     /// As it is configured.
     pub fn new(settings: &Anchor, origin: &Origin) -> Self {
         let (location, locks, ledger) = (settings.location(), settings.lock.clone(), ledger_prefix(origin));
-        let (storage, puts_only_if_absent) = Default::default();
-        AnchorTarget { location, locks, prefix: ledger.clone(), ledger, storage, puts_only_if_absent }
+        let (shared, storage, puts_only_if_absent) = Default::default();
+        AnchorTarget { location, locks, ledger, lineage: 0, shared, storage, puts_only_if_absent }
     }
 
     /// A local directory; it is created with the first use if it is missing.
@@ -141,9 +143,9 @@ impl AnchorTarget {
         &self.ledger
     }
 
-    /// The prefix of this archive's packed spans.
+    /// The prefix that receives this archive's new packed spans.
     pub(crate) fn spans_prefix(&self) -> String {
-        format!("{}/{}", self.prefix, Layout::Packed.folder())
+        format!("{}/{}", self.prefix(), Layout::Packed.folder())
     }
 
     /// What an operator is told while the storage is slow.
@@ -162,7 +164,7 @@ impl AnchorTarget {
 
     /// Where spans go, without credentials.
     pub async fn uri(&self) -> Result<String, AnchorError> {
-        Ok(format!("{}/{}", self.storage().await?.name(), self.prefix))
+        Ok(format!("{}/{}", self.storage().await?.name(), self.prefix()))
     }
 
     /// Checks a bucket's policy and clock, unless the operator has said that it need not be write-once.
@@ -202,7 +204,7 @@ impl AnchorTarget {
 
     /// Deletes what interrupted puts left beside a span's objects, once these are all there.
     pub async fn sweep(&self, folder: SpanFolder) -> Result<(), AnchorError> {
-        Ok(self.storage().await?.sweep(&format!("{}/{folder}", self.prefix)).await?)
+        Ok(self.storage().await?.sweep(&self.directory(folder).await?).await?)
     }
 
     /// The spans of both layouts that begin at `start` or later, in order.
@@ -211,19 +213,18 @@ impl AnchorTarget {
     pub async fn spans_from(&self, start: Seq) -> Result<Vec<SpanFolder>, AnchorError> {
         let mut folders = BTreeSet::new();
         for layout in Layout::ALL {
-            let place = format!("{}/{}", self.prefix, layout.folder());
-            let mut objects = self.storage().await?.list(&place, &format!("{:020}", start.0));
-            while let Some(object) = objects.try_next().await? {
-                let span = below(&place, &object).split('/').next().and_then(|name| name.parse().ok());
-                folders.extend(span.map(|span| SpanFolder { span, layout }));
-            }
+            let add = |span, _| {
+                folders.insert(SpanFolder { span, layout });
+                true
+            };
+            self.walk(layout.folder(), start.0, span_of, add).await?;
         }
         Ok(folders.into_iter().collect())
     }
 
     /// The objects of a span that are there.
     pub async fn objects(&self, folder: SpanFolder) -> Result<BTreeMap<SpanObject, StoredObject>, AnchorError> {
-        self.named(&format!("{}/{folder}", self.prefix)).await
+        self.named(&self.directory(folder).await?).await
     }
 
     /// The same in whichever layout the span has.
@@ -241,7 +242,7 @@ impl AnchorTarget {
         object: SpanObject,
         bytes_max: usize,
     ) -> Result<Option<Vec<u8>>, AnchorError> {
-        self.read(&self.path(folder, object), bytes_max).await
+        self.read(&self.path(folder, object).await?, bytes_max).await
     }
 
     /// What an object has of a range of bytes; `None` where there is no object.
@@ -252,7 +253,7 @@ impl AnchorTarget {
         range: std::ops::Range<u64>,
     ) -> Result<Option<Bytes>, AnchorError> {
         let storage = self.storage().await?;
-        let Some(found) = storage.find(&self.path(folder, object)).await? else { return Ok(None) };
+        let Some(found) = storage.find(&self.path(folder, object).await?).await? else { return Ok(None) };
         let range = range.start..range.end.min(found.length);
         Ok(Some(if range.is_empty() { Bytes::new() } else { storage.read(&found, Some(range)).await? }))
     }
@@ -277,7 +278,7 @@ impl AnchorTarget {
         let Some(parts) = parts.filter(|parts| parts.bundle.length <= bytes_max as u64) else { return Ok(None) };
         let part = parts.bundle.offset..parts.bundle.offset.saturating_add(parts.bundle.length);
         let storage = self.storage().await?;
-        match storage.find(&self.path(folder, SpanObject::Pack(parts.days))).await? {
+        match storage.find(&self.path(folder, SpanObject::Pack(parts.days)).await?).await? {
             Some(pack) if part.end <= pack.length => Ok(Some(storage.read(&pack, Some(part)).await?.into())),
             _ => Ok(None),
         }
@@ -294,8 +295,12 @@ impl AnchorTarget {
         Ok(false)
     }
 
-    fn path(&self, folder: SpanFolder, object: SpanObject) -> String {
-        format!("{}/{folder}/{object}", self.prefix)
+    async fn directory(&self, folder: SpanFolder) -> Result<String, AnchorError> {
+        self.locate(folder.span.end, &folder.to_string()).await
+    }
+
+    async fn path(&self, folder: SpanFolder, object: SpanObject) -> Result<String, AnchorError> {
+        Ok(format!("{}/{object}", self.directory(folder).await?))
     }
 
     fn shared_lock(&self, objects: &[SpanObject], from: Time) -> Option<Lock> {
@@ -335,6 +340,11 @@ fn system_class(objects: &[SpanObject]) -> Option<u32> {
     classes(objects).max_by_key(|class| (*class == 0, *class))
 }
 
+/// The span of a path below a layout's directory, with its checkpoint size.
+fn span_of(path: &str) -> Option<(TreeSize, SpanName)> {
+    path.split('/').next()?.parse().ok().map(|span: SpanName| (span.end, span))
+}
+
 /// The path of a listed object within the folder that was listed.
 fn below<'a>(folder: &str, object: &'a StoredObject) -> &'a str {
     object.path.get(folder.len() + 1..).unwrap_or_default()
@@ -345,7 +355,6 @@ mod tests {
     use super::*;
     use assent_ledger::archive::Unpacked;
     use assent_ledger::chain::TenantHead;
-    use assent_ledger::ids::TreeSize;
 
     fn folder_of(start: u64, end: u64, layout: Layout) -> SpanFolder {
         SpanFolder { span: SpanName { start: Seq(start), end: TreeSize(end) }, layout }
