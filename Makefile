@@ -81,8 +81,9 @@ test-keys: test-programs ## Run a cluster with its keys in real Vault and SoftHS
 test-siem: test-programs ## Check the SIEM feed against OCSF's schema and an OpenTelemetry Collector
 	@$(STEP) "SIEM feed" tests/slow.sh siem
 
-chaos: test-programs ## Run 60 seeds of random faults against real clusters, and print totals
+chaos: test-programs ## Run 60 seeds of random faults and 30 of the lifecycle nemesis against real clusters
 	@$(STEP) "nemesis" tests/slow.sh chaos
+	@ASSENT_SEEDS="$${ASSENT_SEEDS:-30}" $(STEP) "lifecycle nemesis" tests/quick.sh lifecycle
 
 kube-test: setup ## Run the chart on a real Kubernetes on this machine; needs root
 	@$(STEP) "Kubernetes" tests/slow.sh kubernetes

@@ -7,7 +7,7 @@ set -euo pipefail
 
 # The lines run concurrently, and the suites of one line in order.
 if [[ $* == --list ]]; then
-    printf '%s\n' rust 'compat python typescript storage keys' 'console demo second-verifier helm example'
+    printf '%s\n' rust lifecycle 'compat python typescript storage keys' 'console demo second-verifier helm example'
     exit
 fi
 
@@ -38,6 +38,7 @@ case ${1:-} in
     typescript) sdk/typescript/check.sh "$target/sdk/typescript" "$debug" ;;
     console) console/browser-tests/check.sh "$target/python" "$debug" ;;
     storage) tests/s3/check.sh "$target/s3" "$debug" --quick ;;
+    lifecycle) tests/s3/check.sh "$target/s3" "$debug" lifecycle.Checker lifecycle.InDirectory ;;
     keys) tests/keys/check.sh "$target/s3" "$debug" --quick ;;
     # Built alone, the demo's binaries would be compiled again with fewer features.
     demo) make demo DEMO="${selection[*]} --bins --tests --profile test" ;;

@@ -113,7 +113,7 @@ case $1 in
         ;;
     image | kubernetes) "$1" ;;
     keys) tests/keys/check.sh "$target/s3" "$debug" ;;
-    lifecycle) tests/s3/check.sh "$target/s3" "$debug" lifecycle ;;
+    lifecycle) tests/s3/check.sh "$target/s3" "$debug" lifecycle.OnMinio ;;
     mcp-servers)
         tests/mcp-servers/check.sh "$target/mcp-servers" "$debug"
         tests/mcp-servers/check.sh "$target/mcp-servers" "$debug" --first-minutes

@@ -80,6 +80,16 @@ part! {
     }
 }
 
+impl Caller {
+    /// `assentd restore`, which records its entries before the ledger serves.
+    pub fn restore() -> Caller {
+        let (tenant, credential) = (TenantId::system(), Caller::RESTORE.to_owned());
+        Caller { tenant, subject: None, attested: true, role: Role::Node, credential }
+    }
+
+    pub(crate) const RESTORE: &'static str = "node/restore";
+}
+
 record! {
     /// One command.
     #[derive(Debug, Clone, PartialEq, Eq)]

@@ -59,7 +59,7 @@ pub use payload::{
 };
 pub use payload_reads::PayloadsRead;
 pub use quota::{QuotaExceeded, QuotasSet};
-pub use recovery::{LedgerRestored, OperatorRecovered};
+pub use recovery::{EntriesLost, LedgerRestored, OperatorRecovered};
 pub use retention::{HoldPlaced, HoldReleased, RetentionConfigured, RetentionEnded, TenantOffboarded, TenantSwept};
 pub use run::{RunModeChanged, RunStep, TaintAttached};
 pub use signal::SignalReported;
@@ -131,8 +131,8 @@ macro_rules! event_bodies {
                 }
             }
 
-            /// The command that a plain event came from; nothing for others.
-            pub(crate) fn plain_command(&self, tenant: TenantId, at: Time, justification: Vec<u8>) -> Option<CommandBody> {
+            /// The command that an administrative event came from, if its body alone determines that.
+            pub fn plain_command(&self, tenant: TenantId, at: Time, justification: Vec<u8>) -> Option<CommandBody> {
                 match self {
                     $(EventBody::$plain(body) => Some(body.command(tenant, at, justification)),)*
                     $(EventBody::$other(_) => None,)*
@@ -214,6 +214,7 @@ event_bodies! {
         SignersChanged(SignersChanged),
         QuotasSet(QuotasSet),
         QuotaExceeded(QuotaExceeded),
+        EntriesLost(EntriesLost),
     }
     others {
         LedgerCreated(LedgerCreated),

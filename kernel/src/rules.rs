@@ -207,6 +207,11 @@ impl Version {
         self.0 >= 13
     }
 
+    /// A restore repeats lost restrictions with an operator's rights.
+    pub(crate) const fn lets_restores_operate(self) -> bool {
+        self.0 >= 13
+    }
+
     /// The records of each kind that one step of an off-boarding removes. Other tenants' commands wait for a step, so from version 13 it is
     /// the smallest that removes all active bundles at once.
     pub(crate) const fn sweep_records(self) -> usize {

@@ -1,6 +1,7 @@
 //! `assentd`: runs a node.
 
 use std::io::IsTerminal;
+use std::ops::RangeInclusive;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -109,6 +110,15 @@ struct RestoreArgs {
     /// Finish the restore with the lineage that the root key has signed, so that the node can start.
     #[arg(long, value_name = "FILE")]
     lineage: Option<PathBuf>,
+    /// Do not apply these lost entries again, such as a mistaken erasure: 57,60-99.
+    #[arg(long, value_name = "SEQS", value_parser = positions, value_delimiter = ',', conflicts_with = "from")]
+    skip_entries: Vec<RangeInclusive<u64>>,
+}
+
+fn positions(text: &str) -> Result<RangeInclusive<u64>, &'static str> {
+    let (first, last) = text.split_once('-').unwrap_or((text, text));
+    let range = first.trim().parse().ok().zip(last.trim().parse().ok()).map(|(first, last)| first..=last);
+    range.filter(|range| !range.is_empty()).ok_or("expected SEQ or FIRST-LAST")
 }
 
 #[derive(Args)]
@@ -238,7 +248,9 @@ fn block_on<E: ToString>(work: impl Future<Output = Result<(), E>>) -> Result<()
 async fn restore(args: &RestoreArgs) -> Result<(), String> {
     let config = Config::load(&args.config).map_err(|e| e.to_string())?;
     if let Some(signed) = &args.lineage {
-        let number = backup::begin_lineage(&config, signed).await.map_err(|e| e.to_string())?;
+        let finished = backup::finish_restore(&config, signed, &args.skip_entries).await;
+        let backup::Finished { lineage: number, report, .. } = finished.map_err(|e| e.to_string())?;
+        print!("{report}");
         println!(
             "lineage {number} of {} has started; start this node now, then the others with empty data directories",
             config.origin

@@ -15,7 +15,7 @@ servers() {
     if [[ $# = 0 || "$* " =~ OnCeph|test_buckets\  ]]; then
         has radosgw ceph-mon ceph-osd || apt_install radosgw ceph-mon ceph-osd
     fi
-    if ! has minio && ! conda_install minio-server=2025.01.20.14.49.07; then
+    if [[ $* != *InDirectory ]] && ! has minio && ! conda_install minio-server=2025.01.20.14.49.07; then
         need_go MinIO
         GOBIN=$work/bin go install github.com/minio/minio@v0.0.0-20260212201848-7aac2a2c5b7c
     fi

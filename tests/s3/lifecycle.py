@@ -179,20 +179,23 @@ class Nemesis(LifecycleCluster):
         self.assertFalse(self.recover(self.cluster.backups))
 
     def lose_entries(self):
+        """The restore must repeat a hold, an erasure and a revocation."""
         respond = self.plan_incident()
+        self.command("seal")
+        unheld = self.call("acme")
         self.anchored()
         self.backed_up()
         with self.powered_off():
             older = shutil.copytree(self.cluster.backups, self.folder / "older")
         later = [self.call(tenant) for tenant in CLASS_DAYS]
+        self.hold(unheld)
         respond()
         self.anchored()
         declared = self.recover(older)
         self.assertEqual([call for call in self.model.calls if call.seq in declared], later)
         for call in later:
             call.is_lost = True
-        # Step 7 of the runbook: a restore does not apply lost erasures and revocations again.
-        respond()
+        self.assertIn(unheld.text, self.command("hold list --tenant acme").split())
 
     # --- Checks ----------------------------------------------------------------------------------------------------------
 

@@ -75,7 +75,7 @@ fn check(task: &Task) -> Result<(String, Lines), Failure> {
     };
     let proven = Proven::verify(&contents.origin, &task.root_key, &files)?;
     let page = files.get(PAGE).ok_or_else(|| EvidenceError::Missing(PAGE.to_owned()))?;
-    let (losses, loss_lines) = losses::check(task, &proven, statement.as_ref(), None, &declared)?;
+    let (losses, loss_lines) = losses::check(task, &proven, statement.as_ref(), &[], &declared)?;
     let (headline, mut lines) = match &statement {
         Some(statement) => check_page(task, &proven, statement, page, &declared, &losses)?,
         None => check_unversioned(task, &contents, &proven, page)?,

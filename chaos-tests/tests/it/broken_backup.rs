@@ -4,6 +4,7 @@
 #[cfg(target_os = "linux")]
 mod hanging_archive;
 mod histories;
+mod lost_restrictions;
 mod rehearsal;
 
 use std::fs;

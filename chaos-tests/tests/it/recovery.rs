@@ -15,7 +15,7 @@ use super::stored_ledgers::{door, play};
 pub const ENDORSE: &str = "cluster endorse --root keys/root.key";
 const SIGN: &str = "keys operator --root keys/root.key --origin assent.test/chaos --name rescue --token-out rescue.token --out rescue.json";
 
-async fn run(real: &RealCluster, program: Program, line: &str) -> Output {
+pub async fn run(real: &RealCluster, program: Program, line: &str) -> Output {
     real.cluster.commands().output(program, &line.split(' ').collect::<Vec<_>>()).await.unwrap()
 }
 

@@ -32,6 +32,7 @@ kinds! {
     CREDENTIAL_REGISTERED = "assent.credential.registered",
     CREDENTIAL_REVOKED = "assent.credential.revoked",
     DECISION = "dare.policy.decision",
+    ENTRIES_LOST = "assent.ledger.entries-lost",
     EXPIRY_SWEPT = "assent.expiry.swept",
     HOLD_PLACED = "assent.hold.placed",
     HOLD_RELEASED = "assent.hold.released",

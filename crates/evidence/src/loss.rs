@@ -34,6 +34,12 @@ impl Loss {
         Loss { lineage, since: before.map(|record| record.time), until: after.map(|record| record.time) }
     }
 
+    /// The loss that an entry records, from kernel version 13 on.
+    pub fn recorded(record: &Record) -> Option<Loss> {
+        let lineage = u32::try_from(record.number("lineage")).ok().filter(|_| record.kind == kind::ENTRIES_LOST)?;
+        Some(Loss { lineage, since: Time::parse(record.text("since").as_bytes()), until: Some(record.time) })
+    }
+
     /// The number of the lineage that began with this loss.
     pub const fn lineage(&self) -> u32 {
         self.lineage

@@ -5,7 +5,7 @@
 use assent_evidence::{Loss, Record, Selector, kind};
 use assent_sdk::TenantReader;
 
-use crate::entries::{find, parse};
+use crate::entries::{find, list, parse};
 use crate::error::ExportError;
 use crate::source::{POLL_INTERVAL, Source};
 
@@ -21,6 +21,13 @@ pub async fn affecting(source: &Source, selector: &Selector) -> Result<Vec<Loss>
         last = parse(anchors.newest(first.seq).await?)?;
         losses.insert(0, locate(&system, lineage, last.as_ref(), &first).await?);
     }
+    // Only these entries show a loss that was never anchored.
+    for loss in list(&system.of_kind(kind::ENTRIES_LOST), |_| true).await?.iter().filter_map(Loss::recorded) {
+        if losses.iter().all(|known| known.lineage() != loss.lineage()) {
+            losses.push(loss);
+        }
+    }
+    losses.sort_by_key(Loss::lineage);
     losses.retain(|loss| loss.affects(selector));
     Ok(losses)
 }

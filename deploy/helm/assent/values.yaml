@@ -104,6 +104,8 @@ restore:
   # Leave out the entries from this seq or time on; 0 and "" leave out nothing. Both require acceptLoss.
   beforeEntry: 0
   beforeTime: ""
+  # Lost entries that the second job must not apply again, such as "57,60-99".
+  skipEntries: ""
 
 # Tests the backup periodically with `assentd rehearse`, on a temporary volume of data.size.
 rehearsal:

@@ -117,6 +117,15 @@ commands! {
         };
         /// Records how many payloads a node disclosed to a credential.
         51 "record-payload-reads" since 12 [Node] RecordPayloadReads(PayloadReadCount);
+        /// Records in one chain that the last restore lost entries.
+        72 "record-loss" since 13 [Node] RecordLoss {
+            /// The tenant, or the system.
+            tenant: TenantId,
+            /// The number of the lineage that the restore began.
+            lineage: u32,
+            /// The time of the last restored entry.
+            since: Time,
+        };
     }
 }
 

@@ -4,6 +4,7 @@ use assent_ledger::ids::Time;
 
 use crate::command::{Caller, Command, CommandBody, Role};
 use crate::refusal::Refusal;
+use crate::rules::Version;
 use crate::state::keys::Lapse;
 use crate::state::{Record, StateKey, StateRead};
 
@@ -11,7 +12,8 @@ use crate::state::{Record, StateKey, StateRead};
 pub(super) fn check(state: &impl StateRead, command: &Command, now: Time) -> Result<(), Refusal> {
     let caller = &command.caller;
     let role = caller.role;
-    if !command.body.permitted().contains(&role) {
+    let permitted = command.body.permitted();
+    if !(permitted.contains(&role) || (permitted.contains(&Role::Operator) && is_operator(state, caller))) {
         return Err(Refusal::RoleNotPermitted { role, command: command.body.name() });
     }
     match role {
@@ -26,6 +28,12 @@ pub(super) fn check(state: &impl StateRead, command: &Command, now: Time) -> Res
         return Ok(());
     }
     check_credential(state, caller, now)
+}
+
+/// Whether the caller has an operator's rights. A restore has no credential; the root key authorizes it by signing its lineage.
+pub(super) fn is_operator(state: &impl StateRead, caller: &Caller) -> bool {
+    let is_restore = caller.role == Role::Node && caller.credential == Caller::RESTORE;
+    caller.role == Role::Operator || (is_restore && Version::in_force(state).lets_restores_operate())
 }
 
 /// A revocation holds from its entry on, also for commands that were accepted before it and are committed behind it.

@@ -1,7 +1,7 @@
 //! Control commands: switches, settings, erasure, versions.
 
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::{NodeId, Seq, TenantId};
+use assent_ledger::ids::{NodeId, Seq, TenantId, Time};
 use assent_ledger::signing::PolicyChange;
 
 use super::context::{Context, ledger, progress};
@@ -9,7 +9,7 @@ use super::spans::retention_days;
 use super::{credentials, holds, policy, signers};
 use crate::command::{ControlCommand, KillTarget, PayloadReadCount, TenantSettings};
 use crate::event::{
-    Event, EventBody, JUSTIFICATION_ROLE, KernelActivated, KillSwitchSet, LedgerRestored, OperatorRecovered,
+    EntriesLost, Event, EventBody, JUSTIFICATION_ROLE, KernelActivated, KillSwitchSet, LedgerRestored, OperatorRecovered,
     PayloadErased, PayloadIntent, PayloadsRead, PrincipalEnabled, RetentionSet, StorageChecked, TenantConfigured,
     TenantDisabled,
 };
@@ -76,7 +76,17 @@ pub(super) fn control<S: StateRead>(ctx: &Context<'_, S>, asked: &ControlCommand
             Ok(vec![ctx.event(&TenantId::system(), LedgerRestored { lineage, root })])
         }
         ControlCommand::RecordPayloadReads(count) => record_reads(ctx, count),
+        ControlCommand::RecordLoss { tenant, lineage, since } => record_loss(ctx, tenant, *lineage, *since),
     }
+}
+
+fn record_loss<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, lineage: u32, since: Time) -> Result<Vec<Event>, Refusal> {
+    if !tenant.is_system() {
+        known_tenant(ctx, tenant)?;
+    }
+    let restore = RestoredRecord::of(ctx.state).filter(|restore| since <= restore.time);
+    let from = restore.ok_or(Refusal::Malformed { field: "since", expected: "a time before a recorded restore" })?.seq;
+    Ok(vec![ctx.event(tenant, EntriesLost { from, lineage, since })])
 }
 
 fn retain<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, days: u32) -> Result<Vec<Event>, Refusal> {

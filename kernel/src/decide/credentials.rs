@@ -96,7 +96,7 @@ fn require_future<S: StateRead>(ctx: &Context<'_, S>, expires: Time) -> Result<(
 
 /// The token hash of a credential that may be revoked or made to expire.
 fn endable<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, name: &str) -> Result<Hash, Refusal> {
-    let is_operator = ctx.command.caller.role == Role::Operator;
+    let is_operator = super::caller::is_operator(ctx.state, &ctx.command.caller);
     match require_tenant(ctx, tenant) {
         // Its credentials can still read, and enabling the tenant first would let a stolen one write.
         Err(Refusal::TenantDisabled)
@@ -152,7 +152,7 @@ pub(super) fn votes_count(state: &impl StateRead, tenant: &TenantId, name: &str)
 }
 
 /// An operator that does not expire must remain. Only operators act in the system tenant, and the caller's credential is valid, so the caller
-/// remains unless it is the target or expires.
+/// remains unless it is the target or expires. A restore may revoke the last one, because its signer can register another.
 fn is_last_operator<S: StateRead>(ctx: &Context<'_, S>, target: &CredentialRecord, token: Hash) -> bool {
     let expires = |token: Hash| CredentialTermsRecord::of(ctx.state, token).is_some();
     let is_valid = |other: &Hash| matches!(ctx.state.get(&StateKey::Credential(*other)).as_deref(), Some(Record::Credential(known)) if !known.revoked);

@@ -8,8 +8,8 @@ use assent_ledger::ids::{Seq, TenantId, Time};
 use super::context::{Context, progress};
 use super::control::{justified, known_tenant};
 use super::signed_days;
-use super::{holds, idle_runs};
-use crate::command::{Command, CommandBody, RetentionCommand, Role};
+use super::{caller, holds, idle_runs};
+use crate::command::{Command, CommandBody, ControlCommand, RetentionCommand};
 use crate::event::{
     Event, HoldPlaced, HoldReleased, RetentionConfigured, RetentionEnded, TenantOffboarded, TenantSwept,
 };
@@ -132,11 +132,14 @@ pub(super) fn refuse_offboarded(state: &impl StateRead, command: &Command) -> Re
     // Its entries stay, so access to them and holds on them can still be managed.
     let is_exempt = match &command.body {
         CommandBody::RevokeCredential { .. } => true,
-        CommandBody::Retention(body) if command.caller.role == Role::Operator => {
+        CommandBody::Retention(body) if caller::is_operator(state, &command.caller) => {
             matches!(**body, RetentionCommand::PlaceHold { .. } | RetentionCommand::ReleaseHold { .. })
         }
         CommandBody::Retention(body) => matches!(**body, RetentionCommand::Sweep { .. }),
-        other => other.payload_reads().is_some(),
+        CommandBody::Control(body) => {
+            matches!(**body, ControlCommand::RecordPayloadReads(_) | ControlCommand::RecordLoss { .. })
+        }
+        _ => false,
     };
     let tenant = command.body.target().unwrap_or(&command.caller.tenant);
     if !is_exempt && is_offboarded(state, tenant) { Err(Refusal::TenantOffboarded) } else { Ok(()) }

@@ -1,11 +1,11 @@
-//! Bodies of recovery events: an operator that the root key registers, and a restore.
+//! Bodies of recovery events: an operator that the root key registers, a restore, and its loss.
 
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Origin, Seq, TenantId, Time};
 use assent_ledger::recovery::operator_text;
 
 use super::plain::Plain;
-use crate::codec::json::body;
+use crate::codec::json::{Clock, body};
 use crate::command::{CommandBody, ControlCommand};
 use crate::state::keys::RestoredRecord;
 use crate::state::{Record, StateKey, StateWrite};
@@ -29,6 +29,16 @@ body! {
         lineage: u32,
         /// The root of the entries before this one.
         root: Hash,
+    }
+
+    /// A restore lost entries, which may have belonged to this chain.
+    "assent.ledger.entries-lost" => struct EntriesLost {
+        /// The first lost position.
+        from: Seq,
+        /// The number of the lineage that the restore began.
+        lineage: u32,
+        /// No lost entry is older.
+        since: Time as Clock,
     }
 }
 
@@ -62,5 +72,13 @@ impl Plain for LedgerRestored {
 
     fn command(&self, _: TenantId, _: Time, _: Vec<u8>) -> CommandBody {
         CommandBody::Control(Box::new(ControlCommand::RecordRestore { lineage: self.lineage, root: self.root }))
+    }
+}
+
+impl Plain for EntriesLost {
+    fn evolve(&self, _: &mut impl StateWrite, _: &TenantId, _: Time) {}
+
+    fn command(&self, tenant: TenantId, _: Time, _: Vec<u8>) -> CommandBody {
+        CommandBody::Control(Box::new(ControlCommand::RecordLoss { tenant, lineage: self.lineage, since: self.since }))
     }
 }

@@ -331,6 +331,7 @@ fn caller(recorded: &Recorded, attested: bool, state: &impl StateRead) -> Caller
         .into_iter()
         .find_map(|tenant| Some((role_of(state, &tenant, &credential)?, tenant)));
     let (role, tenant) = match found {
+        None if credential == Caller::RESTORE => return Caller::restore(),
         // A call is its tenant's, whoever shares a credential's name.
         Some((role, tenant)) if !matches!(recorded.body, Some(EventBody::Decision(_))) => (role, tenant),
         _ => (Role::Agent, entry.tenant.clone()),

@@ -1,6 +1,6 @@
-//! Kernel version 12: the last operator stays, the root key registers a new one, and a restore voids what was outstanding.
+//! The last operator stays, the root key registers a new one, and a restore voids what was outstanding and records its loss.
 
-use assent_kernel::command::{Caller, CommandBody, Completion, ControlCommand, Evaluate, ExecutionCommand, Role};
+use assent_kernel::command::{Caller, CommandBody, Completion, ControlCommand, Evaluate, ExecutionCommand, RetentionCommand, Role};
 use assent_kernel::event::OperatorRecovered;
 use assent_kernel::machine::CommandAnswer;
 use assent_kernel::reason::ReasonCode::{self, *};
@@ -11,6 +11,7 @@ use assent_ledger::ids::{NodeId, Origin, TenantId, Time};
 use assent_ledger::keys::SecretKey;
 
 use crate::approvals::{PAY, Seen, again, heard, me, person, seen, wait_for, yes};
+use crate::call_lifecycle::upgrade;
 use crate::support::*;
 use crate::version_5::{redeem, replays};
 use crate::{grants, messages};
@@ -56,6 +57,43 @@ pub(super) fn recovered(mut world: World) -> World {
 
 pub(super) fn short_recovery() -> World {
     recovered(World::ready(1_220))
+}
+
+fn loss(of: &str) -> CommandBody {
+    control(ControlCommand::RecordLoss { tenant: tenant(of), lineage: 1, since: Time(1) })
+}
+
+/// Continues a restored world at version 13 with a loss that is refused and one that is recorded.
+pub(super) fn with_loss(mut world: World) -> World {
+    assert_eq!(world.refused(Caller::restore(), loss("nobody")), Refusal::TenantUnknown);
+    world.must(Caller::restore(), loss("acme"));
+    world
+}
+
+pub(super) fn short_loss() -> World {
+    let mut world = short_recovery();
+    upgrade(&mut world, 13);
+    with_loss(world)
+}
+
+#[test]
+fn from_version_13_a_restore_restricts_like_an_operator() {
+    let is_forbidden = |refusal| matches!(refusal, Refusal::RoleNotPermitted { .. });
+    assert!(is_forbidden(short_recovery().refused(Caller::restore(), revoke("rescue"))));
+    let mut world = short_loss();
+    assert!(is_forbidden(world.refused(node(), revoke("rescue"))));
+    let leaked = Caller { tenant: tenant("acme"), role: Role::Auditor, ..named("leaked") };
+    world.must(operator(), credential_of(&leaked));
+    for body in [
+        RetentionCommand::Offboard { tenant: tenant("acme"), justification: Vec::new() }.into(),
+        loss("acme"),
+        CommandBody::RevokeCredential { tenant: tenant("acme"), name: "leaked".into() },
+        revoke("rescue"),
+        revoke("root-operator"),
+    ] {
+        world.must(Caller::restore(), body);
+    }
+    replays(&world);
 }
 
 #[test]

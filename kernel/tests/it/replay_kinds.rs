@@ -330,6 +330,7 @@ fn a_changed_record_of_each_kind_is_found() {
         crate::readers::monitors_and_counts,
         crate::retention::short_retention,
         crate::quotas::short_quotas,
+        crate::recovery::short_loss,
         crate::version_8::archived,
         || crate::call_lifecycle::with_every_command(World::ready(13)),
         || grants_world(3, 160),

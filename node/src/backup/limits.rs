@@ -18,6 +18,10 @@ pub const COPY_BACKOFF_MAX: Duration = Duration::from_secs(300);
 pub const HANGS_AFTER: Duration = Duration::from_secs(10);
 /// Longest time that a restore waits for the archive to list its lineages.
 pub const ARCHIVE_PROBE_WAIT: Duration = Duration::from_secs(10);
+/// Most bytes of one tenant's entries that a restore reads from a lost span.
+pub const LOST_BUNDLE_BYTES_MAX: usize = 1 << 30;
+/// Tenants whose entries it reads concurrently.
+pub const LOST_BUNDLES_AT_ONCE: usize = 8;
 /// Attempts after which a rehearsal reports a failure.
 pub const REHEARSAL_ATTEMPTS: usize = 3;
 /// Lag that is reported even when no cause is known.

@@ -10,18 +10,23 @@
 //! write-once storage, because `erasure` has to delete from it.
 //!
 //! `ship` writes the log. `upkeep` runs `check` on the storage and carries out what `plan` decides. `restore` and `rehearsal` read a backup through `recover`.
+//! `finish` completes a restore: `lost` reads what only the archive has, `reapply` chooses from it, and `record` writes the entries.
 //! `vault` encrypts, and `medium` hides whether the storage is a directory or a bucket. `ownership` keeps the leader out of another history's backup.
 
 mod check;
 mod copies;
 mod directory;
 mod erasure;
+mod finish;
 mod limits;
 mod log;
+mod lost;
 mod medium;
 mod ownership;
 mod pending;
 mod plan;
+mod reapply;
+mod record;
 mod recover;
 mod rehearsal;
 mod restore;
@@ -34,10 +39,10 @@ mod stop;
 mod target;
 pub(crate) mod upkeep;
 mod vault;
-mod void;
 
+pub use finish::{Finished, begin_lineage, finish_restore};
 pub use rehearsal::{Rehearsal, rehearse};
-pub use restore::{RestoreError, Restored, begin_lineage, is_unfinished, restore, restore_before};
+pub use restore::{RestoreError, Restored, is_unfinished, restore, restore_before};
 pub use status::BackupStatus;
 pub use stop::Stop;
 

@@ -17,6 +17,7 @@ use openraft::impls::leader_id_adv::LeaderId;
 use openraft::storage::RaftLogStorage;
 
 use super::limits::ARCHIVE_PROBE_WAIT;
+use super::record::Recording;
 use super::source::{self, Recovered};
 use super::stop::{Halt, Stop};
 use crate::config::Config;
@@ -25,7 +26,7 @@ use crate::config::key_files;
 use crate::config::storage_key::StorageKey;
 use crate::consensus;
 use crate::membership::own_member;
-use crate::seal::compare::{Finding, compare, last_anchored};
+use crate::seal::compare::{Finding, compare};
 use crate::store::Store;
 use crate::store::anchor::{AnchorTarget, archive_of, signed};
 use crate::store::fence::Fence;
@@ -34,14 +35,16 @@ use crate::store::snapshot::finished_snapshots;
 use crate::support::files;
 
 /// The mark of a data folder that is not gone on with yet.
-const UNFINISHED: &str = "restoring";
-/// The content of that mark until the first step has succeeded; then it is empty.
-const INCOMPLETE: &[u8] = b"incomplete\n";
+pub(super) const UNFINISHED: &str = "restoring";
+/// The content of that mark until the first step has succeeded; then it is empty or [`LOSSY`].
+pub(super) const INCOMPLETE: &[u8] = b"incomplete\n";
+/// The source had later entries, which the archive may not show.
+pub(super) const LOSSY: &[u8] = b"lossy\n";
 /// The files of the node's identity, in `node/`.
 const IDENTITY: [&str; 3] = ["id", "cosigner.key", "receipt.key"];
 /// The warning of a restore that stops early.
-const UNDONE: &str = "stopping early undoes all later erasures, revocations, kill switches, legal holds and off-boardings: erased \
-     payloads are readable and revoked credentials work again; repeat those commands before clients reconnect";
+const UNDONE: &str = "stopping early undoes later erasures, revocations and off-boardings only if they are not anchored, or if you \
+     give their seq to --skip-entries with --lineage, or below kernel version 13";
 
 /// Why a ledger cannot be restored.
 #[derive(Debug, thiserror::Error)]
@@ -91,7 +94,7 @@ pub(super) async fn reachable_anchor(config: &Config) -> Result<AnchorTarget, Re
 }
 
 /// What the restored ledger lacks of the archive, and the comparison in words.
-async fn check_archive(
+pub(super) async fn check_archive(
     config: &Config,
     archive: &AnchorTarget,
     store: &Store,
@@ -151,10 +154,9 @@ pub async fn restore_before(
     reachable_anchor(config).await?;
     let (store, Recovered { from_log, mut warnings, loss, .. }) = load(config, data_dir, &from, &key, stop).await?;
     let identity = NodeIdentity::load(data_dir).map_err(failed)?;
-    let is_refused = loss.is_some() && !accept_loss;
-    let is_deliberate = loss.is_some() && stop != Stop::default();
+    let is_lossy = loss.is_some();
     warnings.extend(loss);
-    if is_refused {
+    if is_lossy && !accept_loss {
         return Err(failed(format!(
             "{}; to restore the entries before the gap, repeat with --accept-loss",
             warnings.join("; ")
@@ -177,7 +179,7 @@ pub async fn restore_before(
     let is_this = |it: &Lineage| it.was_begun_by(identity.id) && (it.size, it.root) == (progress.size, progress.root);
     let published = notes.first().is_some_and(|note| is_this(&note.lineage)).then(|| notes.remove(0).lineage);
     let (lost, anchors) = check_archive(config, &archive_of(&anchor, &notes), &store).await?;
-    if is_deliberate && lost.is_none() {
+    if is_lossy && stop != Stop::default() && lost.is_none() {
         return Err(undeclared_loss(&store));
     }
     // A lineage that declares no loss cannot continue an archive that has grown since.
@@ -190,7 +192,9 @@ pub async fn restore_before(
         lost,
         founders: vec![founder],
     });
-    files::write_durably(&data_dir.join(UNFINISHED), b"", 0o600).map_err(failed)?;
+    let lost = super::lost::read(&anchor, &notes, &store, &lineage).await?;
+    warnings.extend(Recording::new(&store, &lineage, &lost).preview());
+    files::write_durably(&data_dir.join(UNFINISHED), if is_lossy { LOSSY } else { b"" }, 0o600).map_err(failed)?;
     fs::create_dir_all(out).map_err(failed)?;
     let write = |name: &str, text: String| {
         let path = out.join(name);
@@ -332,85 +336,4 @@ async fn take_over(
     let mut log = consensus::open::open_with(&data_dir.join("raft"), key, store.origin()).map_err(failed)?;
     // Its next term is then later than any that the restored entries know.
     log.save_vote(&Vote::new(leader_id.term, id)).await.map_err(failed)
-}
-
-/// Puts the signed lineage into the archive; the node can be started after that. Gives the lineage's number.
-///
-/// A crash before the put leaves an unfinished folder, one after it the same, and the next attempt finds the note as it is, and the spans that
-/// an archive begins with. Repeating it after it has succeeded changes nothing.
-pub async fn begin_lineage(config: &Config, file: &Path) -> Result<u32, RestoreError> {
-    let data_dir = &config.data_dir;
-    let _folder = files::keep_to_oneself(data_dir).map_err(failed)?;
-    let wrong = |what: &dyn fmt::Display| RestoreError(format!("{}: {what}", file.display()));
-    let note = LineageNote::parse(&fs::read(file).map_err(|e| wrong(&e))?).map_err(|e| wrong(&e))?;
-    if !is_unfinished(data_dir) {
-        return already_begun(config, &note).await;
-    }
-    if fs::read(data_dir.join(UNFINISHED)).map_err(failed)? == INCOMPLETE {
-        return Err(failed(format!("the restore into {} did not finish; repeat it with --from", data_dir.display())));
-    }
-    let identity = NodeIdentity::load(data_dir).map_err(failed)?;
-    let key = key_files::storage_key(&config.keys.storage).map_err(failed)?;
-    let fence = Arc::new(Fence::load(data_dir).map_err(failed)?);
-    let store = Store::open(data_dir, config.origin.clone(), key, fence).map_err(failed)?;
-    let ledger = store.view().ledger().ok_or_else(|| failed("the data directory contains no ledger"))?;
-    let progress = store.progress().borrow().clone();
-    note.verify(&ledger.root_key).map_err(|_| wrong(&"not signed by the ledger's root key: assent keys lineage"))?;
-    let lineage = &note.lineage;
-    let is_same =
-        (lineage.size, lineage.root) == (progress.size, progress.root) || super::void::is_done(&store, lineage);
-    if !is_same || !lineage.was_begun_by(identity.id) {
-        return Err(wrong(&"it refers to a different restored copy than the one in data_dir"));
-    }
-    let anchor = reachable_anchor(config).await?;
-    let mut before = signed(&anchor, &ledger).await.map_err(failed)?;
-    before.retain(|note| note.lineage.number < lineage.number);
-    publish(config, &anchor, &archive_of(&anchor, &before), &store, &note).await?;
-    super::void::outstanding(&store, lineage).await.map_err(failed)?;
-    fs::remove_file(data_dir.join(UNFINISHED)).map_err(failed)?;
-    files::sync_folder_of(&data_dir.join(UNFINISHED)).map_err(failed)?;
-    Ok(lineage.number)
-}
-
-/// Publishes the lineage, which permanently fences the old nodes, unless they have added to `archive` since the first step.
-async fn publish(
-    config: &Config,
-    anchor: &AnchorTarget,
-    archive: &AnchorTarget,
-    store: &Store,
-    note: &LineageNote,
-) -> Result<(), RestoreError> {
-    let (lineage, number) = (&note.lineage, note.lineage.number);
-    let is_published = anchor.lineage(number).await.map_err(failed)?.is_some();
-    if !is_published && check_archive(config, archive, store).await?.0 != lineage.lost {
-        return Err(failed(format!(
-            "the archive has changed since the first step, so the old nodes may still be running; lineage {number} was not started: \
-             keep using those nodes, or stop them and repeat the restore with --from"
-        )));
-    }
-    if anchor.begin_lineage(note).await.map_err(failed)? != *note {
-        return Err(failed(format!("lineage {number} was started by another node: restore again, or join that node")));
-    }
-    if lineage.lost.is_some() {
-        let until = last_anchored(store).map_err(failed)?.map_or(TreeSize(0), |row| row.size);
-        anchor.of_lineage(number).begin_with(archive, until).await.map_err(failed)?;
-    } else if !super::void::is_done(store, lineage) && check_archive(config, archive, store).await?.0.is_some() {
-        // An upload was in flight. The directory stays unfinished, so that the first step accepts it again.
-        return Err(failed(format!(
-            "the old nodes anchored more entries while lineage {number} was being started, and are now fenced; repeat the restore \
-             with --from"
-        )));
-    }
-    Ok(())
-}
-
-/// The lineage's number, if an earlier attempt has begun this lineage with this node.
-async fn already_begun(config: &Config, note: &LineageNote) -> Result<u32, RestoreError> {
-    let number = note.lineage.number;
-    let is_founder = NodeIdentity::load(&config.data_dir).is_ok_and(|identity| note.lineage.was_begun_by(identity.id));
-    let anchor = reachable_anchor(config).await?;
-    if is_founder && anchor.lineage(number).await.map_err(failed)?.as_ref() == Some(note) {
-        return Ok(number);
-    }
-    Err(RestoreError(format!("{} has no restored ledger that is waiting for a lineage", config.data_dir.display())))
 }

@@ -45,7 +45,7 @@ fn is_system_entry(store: &Store, seq: Seq, kinds: &[&str]) -> Result<bool, Seal
     Ok(view.tenant == TenantId::system().as_str() && kinds.contains(&view.kind))
 }
 
-fn frontier(store: &Store, size: u64) -> Result<Frontier, SealError> {
+pub(crate) fn frontier(store: &Store, size: u64) -> Result<Frontier, SealError> {
     let (nodes, mut roots) = (store.nodes(), Vec::new());
     for level in (0..64).rev().filter(|level| (size >> level) & 1 == 1) {
         let root = nodes.node(NodeAddress { level, index: (size >> level) - 1 }).map_err(other)?;

@@ -176,7 +176,7 @@ fn against(store: &Store, checkpoint: &Checkpoint) -> Result<Finding, StoreError
 ///
 /// The keys may have been changed in the very span, which a restored ledger does not know: its own entries tell them, and the root key
 /// vouches for each.
-async fn co_signed(
+pub(crate) async fn co_signed(
     target: &AnchorTarget,
     store: &Store,
     keyring: &mut Keyring,

@@ -4,7 +4,7 @@
 //! Every stage is driven by what is committed, never by memory: a leader that takes over goes on where the record says.
 
 pub mod attester;
-mod base;
+pub(crate) mod base;
 pub mod compare;
 pub mod cosigner;
 pub(crate) mod default_class;

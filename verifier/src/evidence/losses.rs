@@ -11,12 +11,12 @@ use super::lines::Lines;
 use super::task::Task;
 use crate::layout::read_capped;
 
-/// All known losses in the period, and their output lines. `first` is the first entry of a report's chain.
+/// All known losses in the period, and their output lines. `chain` is what [`note`] kept of a report's chain.
 pub fn check(
     task: &Task,
     proven: &Proven,
     statement: Option<&Statement>,
-    first: Option<&Record>,
+    chain: &[Record],
     declared: &[Loss],
 ) -> io::Result<(Vec<Loss>, Lines)> {
     let lineages = task.lineages.iter().map(|path| read(path, proven)).collect::<io::Result<Vec<Lineage>>>()?;
@@ -41,16 +41,32 @@ pub fn check(
     }
     let mut losses = declared.to_vec();
     for (number, size) in starts {
-        let before = proven.records.iter().chain(first).filter(|it| it.seq < size).max_by_key(|it| it.seq);
-        let after = proven.records.iter().chain(first).filter(|it| it.seq >= size).min_by_key(|it| it.seq);
+        let before = proven.records.iter().chain(chain).filter(|it| it.seq < size).max_by_key(|it| it.seq);
+        let after = proven.records.iter().chain(chain).filter(|it| it.seq >= size).min_by_key(|it| it.seq);
         let loss = Loss::between(number, before, after);
         if statement.is_none_or(|statement| loss.affects(&statement.selector)) {
             losses.retain(|declared| declared.lineage() != number);
             losses.push(loss);
         }
     }
+    for loss in proven.records.iter().chain(chain).filter_map(Loss::recorded) {
+        let is_new = losses.iter().all(|known| known.lineage() != loss.lineage());
+        if is_new && statement.is_none_or(|statement| loss.affects(&statement.selector)) {
+            losses.push(loss);
+        }
+    }
     lines.extend(losses.iter().map(|loss| ("loss", loss.to_string())));
     Ok((losses, lines))
+}
+
+/// Keeps the first entry of a report's chain, and those that record a loss.
+pub fn note(chain: &mut Vec<Record>, leaves: &[u8]) {
+    for leaf in String::from_utf8_lossy(leaves).split('\n') {
+        if chain.is_empty() || leaf.contains(kind::ENTRIES_LOST) {
+            let record = Record::parse(leaf.as_bytes()).ok();
+            chain.extend(record.filter(|record| chain.is_empty() || record.kind == kind::ENTRIES_LOST));
+        }
+    }
 }
 
 fn read(path: &Path, proven: &Proven) -> io::Result<Lineage> {

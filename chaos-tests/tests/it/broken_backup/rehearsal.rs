@@ -57,7 +57,7 @@ async fn a_rehearsal_changes_nothing_and_an_early_stop_is_a_declared_loss() {
     for (flag, value) in [("--before-time", &time), ("--before-entry", &unwanted)] {
         let output = restore(commands, dir, &["--from", "backup", "--accept-loss", flag, value]).await;
         let restored = restored_size(&output);
-        assert!(output.out.contains("revoked credentials work again"), "{}", output.out);
+        assert!(output.out.contains("--skip-entries"), "{}", output.out);
         assert!((kept..=first).contains(&restored), "{flag}: {restored} is not in {kept}..={first}");
         let lineage = LineageNote::parse(&fs::read(dir.join("restored/lineage")).unwrap()).unwrap().lineage;
         assert!(lineage.size.0 == restored && lineage.lost.unwrap().size.0 >= size);

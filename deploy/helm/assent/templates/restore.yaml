@@ -58,6 +58,9 @@ spec:
             - --config=/etc/assent/assentd.toml
             {{- if $restore.lineage }}
             - --lineage=/restore/signed
+            {{- with $restore.skipEntries }}
+            - {{ printf "--skip-entries=%s" . | quote }}
+            {{- end }}
             {{- else }}
             - {{ empty $restore.fromClaim | ternary (.Values.backup.url | default "/backups") "/restore/ledger" | printf "--from=%s" | quote }}
             - --out=/data/restored

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use assent_kernel::command::{KillTarget, Role, TenantSettings, WriteOnce};
 use assent_kernel::event::{
     BundleActivated, BundleOffered, CredentialRegistered, CredentialRevoked, EventBody, ExpirySwept, KernelActivated,
-    KillSwitchSet, LedgerRestored, NamedTenant, OperatorRecovered, PayloadErased, PayloadsRead, PrincipalDisabled,
+    EntriesLost, KillSwitchSet, LedgerRestored, NamedTenant, OperatorRecovered, PayloadErased, PayloadsRead, PrincipalDisabled,
     PrincipalEnabled, PrincipalRegistered, RetentionSet, RuntimeRulesSet, StorageChecked, TenantConfigured,
     TenantCreated, TenantDisabled,
 };
@@ -35,6 +35,7 @@ fn every_event_has_its_bytes() {
         super::retention::events(),
         super::lifecycle::events(),
         super::quotas::events(),
+        vec![EntriesLost { from: Seq(11), lineage: 12, since: Time(13) }.into()],
     ]
     .concat();
     for body in &bodies {

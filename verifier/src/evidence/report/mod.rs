@@ -42,11 +42,11 @@ fn check(task: &Task) -> Result<Verified, Failure> {
     let mut payloads =
         task.payloads.as_ref().map(|files| Payloads::open(files, &contents.origin, root_key)).transpose()?;
     let mut reporter = Reporter::new(&statement, &task.assertions);
-    let mut first: Option<Record> = None;
+    let mut noted: Vec<Record> = Vec::new();
     for (index, (entries, findings)) in chain.into_iter().enumerate() {
         let leaves = directory.file(entries)?;
         reporter.read(&entries.path, &leaves)?;
-        first = first.or_else(|| Record::parse(leaves.split(|byte| *byte == b'\n').next()?).ok());
+        losses::note(&mut noted, &leaves);
         drop(leaves);
         while let Some((payloads, wanted)) = payloads.as_mut().zip(reporter.wanted()) {
             reporter.supply(&payloads.find(&wanted)?);
@@ -59,7 +59,7 @@ fn check(task: &Task) -> Result<Verified, Failure> {
 
     let statement = statement.common;
     let mut lines = lines::selector(&statement.selector);
-    let (losses, loss_lines) = losses::check(&task.directory, &proven, Some(&statement), first.as_ref(), &declared)?;
+    let (losses, loss_lines) = losses::check(&task.directory, &proven, Some(&statement), &noted, &declared)?;
     report.apply_losses(&losses);
     lines.extend(loss_lines);
     lines.push(lines::maker(&statement));

@@ -104,6 +104,7 @@ const KINDS: &[(&str, Activity, Severity, &str, Resource)] = &[
     (kind::PAYLOAD_READ, READ, Informational, "Payloads read", ("credential", "/reader")),
     (kind::LEDGER_CREATED, CREATE, Informational, "Ledger created", ("ledger", "/origin")),
     (kind::LEDGER_RESTORED, UPDATE, High, "Ledger restored from a copy", NONE),
+    (kind::ENTRIES_LOST, UPDATE, High, "Entries lost by a restore", NONE),
     (kind::OPERATOR_RECOVERED, CREATE, High, "Operator credential recovered", ("credential", "/name")),
     (kind::KEY_ENDORSED, CREATE, Medium, "Key endorsed", ("key", "/key_name")),
     (kind::KEY_RETIRED, DELETE, Medium, "Key retired", ("key", "/key_name")),

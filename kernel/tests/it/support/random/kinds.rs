@@ -129,6 +129,7 @@ kinds! {
         ControlCommand::RecordStorageCheck { .. } => "record-storage-check",
         ControlCommand::RecoverOperator { .. } => "recover-operator",
         ControlCommand::RecordRestore { .. } => "record-restore",
+        ControlCommand::RecordLoss { .. } => "record-loss",
         ControlCommand::RecordPayloadReads(_) => "record-payload-reads",
     };
     grant(GRANT) of GrantCommand {

@@ -1,0 +1,119 @@
+//! Invariant: a restore records its loss in every chain, and applies the anchored restrictions again, from verified spans only.
+
+use super::*;
+use crate::recovery::{refused, run};
+
+/// Anchors these commands, stops the ledger, and returns the position of the first.
+async fn lose(real: &mut RealCluster, commands: &[&str]) -> u64 {
+    let (first, _) = shipped(real, 0).await;
+    for command in commands {
+        done(assent(real, command).await);
+    }
+    let (size, _) = shipped(real, 0).await;
+    real.cluster.wait_anchored(size).await.unwrap();
+    real.cluster.stop_all().await.unwrap();
+    fs::rename(real.dir().join("backup"), real.dir().join("older")).unwrap();
+    first
+}
+
+async fn restore(real: &RealCluster, flags: &str) -> Output {
+    run(real, Program::Assentd, &format!("restore --config n1/assentd.toml {flags}")).await
+}
+
+/// Runs the first step and signs its lineage; returns what the step printed.
+async fn prepare(real: &RealCluster, before: u64, signed: &str) -> String {
+    fs::remove_dir_all(real.dir().join("n1/data")).unwrap();
+    let printed = done(restore(real, &format!("--from older --accept-loss --before-entry {before}")).await);
+    done(assent(real, &format!("keys lineage --root keys/root.key --out {signed} restored/lineage")).await);
+    printed
+}
+
+async fn serve(real: &mut RealCluster) {
+    real.cluster.start(0).unwrap();
+    real.cluster.wait_node_answering(0).await.unwrap();
+    done(assent(real, ENDORSE).await);
+    real.cluster.take_identities().await.unwrap();
+}
+
+#[track_caller]
+fn line<'a>(printed: &'a str, words: &str) -> &'a str {
+    printed.lines().find(|line| line.contains(words)).unwrap_or_else(|| panic!("no {words} in {printed}"))
+}
+
+async fn count(real: &RealCluster, tenant: &str, kind: &str) -> usize {
+    let listed = assent(real, &format!("--json entries --tenant {tenant} --type assent.{kind}")).await;
+    done(listed).lines().filter(|line| line.starts_with('{')).count()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn restrictions_survive_two_restores_of_one_backup_and_grants_are_listed() {
+    let mut real = create("reapplied", 1, &[]).await;
+    for tenant in ["one", "gone", "mistake"] {
+        done(assent(&real, &format!("tenant create {tenant}")).await);
+    }
+    done(assent(&real, "credential issue --tenant one --name leaked --role auditor --out leaked.token").await);
+    let commands = [
+        "credential revoke --tenant one --name leaked",
+        "credential issue --tenant one --name intruder --role auditor --out intruder.token",
+        "principal register leaver --tenant one",
+        "principal disable leaver --tenant one",
+        "kill-switch engage --tenant one --tool pay --because incident",
+        "hold place case --tenant one --no-bucket",
+        "tenant offboard gone --because contract --confirm gone",
+        "tenant offboard mistake --because typo --confirm mistake",
+    ];
+    let first = lose(&mut real, &commands).await;
+    // The first lineage never anchors, so only the archive before it shows the loss.
+    prepare(&real, first, "abandoned").await;
+    done(restore(&real, "--lineage abandoned").await);
+    let planned = prepare(&real, first, "signed").await;
+    assert!(line(&planned, "intruder").contains("will NOT be applied again"), "{planned}");
+    let mistake = line(&planned, "tenant mistake").split([' ', ',']).find_map(|word| word.parse::<u64>().ok()).unwrap();
+
+    refused(&restore(&real, "--lineage signed --skip-entries 1").await, "no entry from 1 to 1");
+    let second_step = format!("--lineage signed --skip-entries {mistake}");
+    let report = done(restore(&real, &second_step).await);
+    assert!(line(&report, "leaked").starts_with("applied again"), "{report}");
+    assert!(line(&report, "tenant mistake").starts_with("NOT applied again"), "{report}");
+    assert!(done(restore(&real, &second_step).await).contains(line(&report, "leaked")));
+    // A crash just before the end of the second step leaves this mark.
+    fs::write(real.dir().join("n1/data/restoring"), "lossy\n").unwrap();
+    done(restore(&real, &second_step).await);
+
+    serve(&mut real).await;
+    for token in ["leaked", "intruder"] {
+        refused(&assent(&real, &format!("--token-file {token}.token whoami")).await, "UNAUTHENTICATED");
+    }
+    for kind in ["credential.revoked", "principal.disabled", "kill-switch.set", "hold.placed"] {
+        assert_eq!(count(&real, "one", kind).await, 1, "{kind}");
+    }
+    for tenant in ["-", TENANT, "one", "gone", "mistake"] {
+        assert_eq!(count(&real, tenant, "ledger.entries-lost").await, 1, "{tenant}");
+        assert_eq!(count(&real, tenant, "tenant.offboarded").await, usize::from(tenant == "gone"), "{tenant}");
+    }
+    let size = decide(&real).await;
+    real.cluster.wait_anchored(size).await.unwrap();
+    real.cluster.stop_all().await.unwrap();
+    let verified = done(run(&real, Program::AssentVerify, "worm --root-key keys/root.pub").await);
+    assert!(verified.contains("lineage 1 continues from here"), "{verified}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_altered_entry_is_reported_and_not_applied() {
+    let mut real = create("altered", 1, &[]).await;
+    let commands = ["hold place genuine --no-bucket --tenant -", "hold place altered --no-bucket --tenant -"];
+    let first = lose(&mut real, &commands).await;
+    for (_, span) in assent_testkit::forge::spans(&real.dir().join("worm")).unwrap() {
+        let (pack, name) = (span.join("pack-0"), b"altered");
+        let mut bytes = fs::read(&pack).unwrap_or_default();
+        if let Some(at) = bytes.windows(name.len()).position(|window| window == name) {
+            bytes[at] = b'x';
+            fs::remove_file(&pack).unwrap();
+            fs::write(&pack, bytes).unwrap();
+        }
+    }
+    prepare(&real, first, "signed").await;
+    let report = done(restore(&real, "--lineage signed").await);
+    assert!(line(&report, "genuine").starts_with("applied again") && !report.contains("xltered"), "{report}");
+    assert!(line(&report, "damaged").starts_with("NOT applied again: 1 of the entries"), "{report}");
+}
