@@ -55,6 +55,17 @@ class Restore(unittest.TestCase):
         self.assertIn("--from=/backups", job["containers"][0]["args"])
         self.assertIn("job/fleet-restore", notes(values, is_upgrade=True))
 
+    def test_other_nodes_get_identities_without_the_survivors_volume(self) -> None:
+        values = merged(merged(ALL, RESTORE), {"restore": {"otherNodes": [1], "fromClaim": "data-fleet-2"}})
+        one(render(values), "PersistentVolumeClaim", "data-fleet-1")
+        job = pod(values, "Job", "fleet-1-identity")
+        self.assertEqual(job["containers"][0]["args"], ["init", "--config=/etc/assent/assentd.toml"])
+        self.assertIn("data-fleet-1", str(job["volumes"]))
+        self.assertNotIn("data-fleet-2", str(job["volumes"]))
+        second = merged(values, {"restore": {"lineage": SIGNED, "skipEntries": "5,7-9"}})
+        self.assertEqual([m["metadata"]["name"] for m in render(second) if m["kind"] == "Job"], ["fleet-lineage"])
+        self.assertIn("--skip-entries=5,7-9", pod(second, "Job", "fleet-lineage")["containers"][0]["args"])
+
     def test_the_second_job_gets_the_signed_text_unchanged(self) -> None:
         manifests = render(merged(merged(ALL, RESTORE), {"restore": {"lineage": SIGNED}}))
         self.assertEqual([m["metadata"]["name"] for m in manifests if m["kind"] == "Job"], ["fleet-lineage"])

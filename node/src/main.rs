@@ -95,7 +95,7 @@ struct RestoreArgs {
     /// Output directory for the files that the root key must sign.
     #[arg(short, long, value_name = "DIR", default_value = "restored")]
     out: PathBuf,
-    /// Also print the text to sign, each line prefixed with `lineage:`, for containers that files cannot be copied from.
+    /// Also print the files to sign, each line prefixed with `lineage:` or `keys:`, for containers that files cannot be copied from.
     #[arg(long, conflicts_with = "lineage")]
     print_lineage: bool,
     /// Accept the loss of the entries after a gap in the backup's log, or from --before-entry or --before-time on.
@@ -261,18 +261,15 @@ async fn restore(args: &RestoreArgs) -> Result<(), String> {
     let stop = backup::Stop::before(args.before_entry.map(Seq), args.before_time);
     let restored =
         backup::restore_before(&config, from, &args.out, args.accept_loss, stop).await.map_err(|e| e.to_string())?;
-    let backup::Restored { origin, size, root, from_log, warnings, anchors, lineage, identity } = restored;
+    let backup::Restored { origin, size, root, from_log, warnings, anchors, lineage, .. } = restored;
     println!("{origin}: {size} entries, root {root}, including {from_log} Raft entries from the log after the copy");
     warnings.iter().for_each(|warning| println!("warning: {warning}"));
     println!("{anchors}");
-    println!(
-        "to continue, use the root key to sign {} (assent keys lineage) and to endorse {} (assent keys endorse)",
-        lineage.display(),
-        identity.display()
-    );
-    if args.print_lineage {
-        let text = std::fs::read_to_string(&lineage).map_err(|e| format!("{}: {e}", lineage.display()))?;
-        text.lines().for_each(|line| println!("lineage:{line}"));
+    let keys = args.out.join(backup::KEYS_FILE);
+    println!("to continue, sign with the root key: assent keys lineage {} --keys {}", lineage.display(), keys.display());
+    for (prefix, path) in [("lineage", lineage), ("keys", keys)].iter().filter(|_| args.print_lineage) {
+        let text = std::fs::read_to_string(path).map_err(|e| format!("{}: {e}", path.display()))?;
+        text.lines().for_each(|line| println!("{prefix}:{line}"));
     }
     Ok(())
 }

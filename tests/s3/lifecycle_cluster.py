@@ -79,15 +79,21 @@ class LifecycleCluster(BackupCase):
         until(f"all nodes warn of {text!r}", lambda: all(map(warns, self.cluster.nodes)), 180)
 
     def recover(self, backup):
-        """Follows docs/operating/recovery.md except step 7. Returns the positions that the archive's lineage declares lost."""
+        """Follows docs/operating/recovery.md, with one use of the root key. Returns the positions that the archive's lineage declares lost."""
         self.kill()
         for node in self.cluster.nodes:
             shutil.rmtree(node.data)
-        (self.folder / "signed").unlink(missing_ok=True)
         shutil.rmtree(self.folder / "restored", ignore_errors=True)
         self.restore("--from", str(backup))
-        self.continue_ledger()
-        self.add_nodes()
+        first, *others = self.cluster.nodes
+        identities = [node.identify() for node in others]
+        sign = "keys lineage restored/lineage --root-secret keys/root.key --out restored/signed --keys restored/keys.json"
+        self.program("assent", *sign.split(), "--identities", *map(str, identities))
+        self.restore("--lineage", "restored/signed")
+        first.start()
+        until("the restored node is ready", first.is_ready)
+        self.program("assent", "keys", "submit", "restored/signed.keys")
+        self.add_nodes(identities)
         shutil.rmtree(self.cluster.backups / LEDGER / str(self.lineage))
         self.lineage += 1
         self.anchored()
@@ -95,15 +101,11 @@ class LifecycleCluster(BackupCase):
         without = re.search(r"(?m)^without (\d+)", lineage)
         return range(int(lineage.splitlines()[3]), int(without[1]) if without else 0)
 
-    def add_nodes(self):
-        identities = [self.folder / "restored/identity.json"]
-        for node in self.cluster.nodes[1:]:
-            identities.append(node.identify())
+    def add_nodes(self, identities):
+        for node, identity in zip(self.cluster.nodes[1:], identities, strict=True):
             node.start()
-            self.assent("cluster", "add-learner", identities[-1])
-        voters = [json.loads(identity.read_text())["node"] for identity in identities]
-        endorse = ("cluster", "endorse", "--root-secret", self.cluster.keys / "root.key")
-        until("the new nodes are endorsed", lambda: self.assent(*endorse, may_fail=True))
+            self.assent("cluster", "add-learner", identity)
+        voters = [json.loads(file.read_text())["node"] for file in (self.folder / "restored/identity.json", *identities)]
         until("the new nodes vote", lambda: self.assent("cluster", "voters", *voters, may_fail=True))
         self.cluster.settle()
 

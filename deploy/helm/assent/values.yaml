@@ -99,6 +99,8 @@ restore:
   fromClaim: ""
   # The ordinal of the pod that receives the restored ledger.
   node: 0
+  # The ordinals of other pods that get their volume and identity now, so that the root key can endorse them with the lineage.
+  otherNodes: []
   # Restores a damaged backup up to its first gap, losing the later entries: `assentd restore --accept-loss`.
   acceptLoss: false
   # Leave out the entries from this seq or time on; 0 and "" leave out nothing. Both require acceptLoss.

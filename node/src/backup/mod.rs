@@ -33,6 +33,7 @@ mod restore;
 mod rotation;
 mod scrub;
 pub(crate) mod ship;
+mod signing_request;
 mod source;
 mod status;
 mod stop;
@@ -43,6 +44,7 @@ mod vault;
 pub use finish::{Finished, begin_lineage, finish_restore};
 pub use rehearsal::{Rehearsal, rehearse};
 pub use restore::{RestoreError, Restored, is_unfinished, restore, restore_before};
+pub use signing_request::KEYS_FILE;
 pub use status::BackupStatus;
 pub use stop::Stop;
 

@@ -18,6 +18,7 @@ use openraft::storage::RaftLogStorage;
 
 use super::limits::ARCHIVE_PROBE_WAIT;
 use super::record::Recording;
+use super::signing_request::{self, KEYS_FILE};
 use super::source::{self, Recovered};
 use super::stop::{Halt, Stop};
 use crate::config::Config;
@@ -195,12 +196,8 @@ pub async fn restore_before(
     let lost = super::lost::read(&anchor, &notes, &store, &lineage).await?;
     warnings.extend(Recording::new(&store, &lineage, &lost).preview());
     files::write_durably(&data_dir.join(UNFINISHED), if is_lossy { LOSSY } else { b"" }, 0o600).map_err(failed)?;
-    fs::create_dir_all(out).map_err(failed)?;
-    let write = |name: &str, text: String| {
-        let path = out.join(name);
-        files::write_durably(&path, text.as_bytes(), 0o644).map_err(failed)?;
-        Ok(path)
-    };
+    let identity = identity.public_json(&own.name, &own.client_address, &own.peer_address);
+    write(out, KEYS_FILE, &signing_request::keys(&store, &identity)?)?;
     Ok(Restored {
         origin: config.origin.clone(),
         size: progress.size,
@@ -208,9 +205,15 @@ pub async fn restore_before(
         from_log,
         warnings,
         anchors,
-        lineage: write("lineage", LineageNote::unsigned(lineage).to_string())?,
-        identity: write("identity.json", identity.public_json(&own.name, &own.client_address, &own.peer_address))?,
+        lineage: write(out, "lineage", &LineageNote::unsigned(lineage).to_string())?,
+        identity: write(out, "identity.json", &identity)?,
     })
+}
+
+fn write(out: &Path, name: &str, text: &str) -> Result<PathBuf, RestoreError> {
+    let path = out.join(name);
+    fs::create_dir_all(out).and_then(|()| files::write_durably(&path, text.as_bytes(), 0o644)).map_err(failed)?;
+    Ok(path)
 }
 
 /// Refuses a stop that would leave no record, because a lineage declares its loss with a later checkpoint from the archive.

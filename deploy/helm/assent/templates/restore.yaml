@@ -3,19 +3,30 @@
 {{- $restore := .Values.restore -}}
 {{- $pod := printf "%s-%d" $name (int $restore.node) -}}
 {{- $labels := dict "app.kubernetes.io/name" "assent" "app.kubernetes.io/instance" $name "app.kubernetes.io/component" "restore" -}}
+{{- $others := list -}}
+{{- range $restore.otherNodes }}
+{{- $other := printf "%s-%d" $name (int .) }}
+{{- if or (eq $other $pod) (eq (print "data-" $other) $restore.fromClaim) }}
+{{- fail "restore.otherNodes must include neither restore.node nor the node of restore.fromClaim" }}
+{{- end }}
+{{- $others = append $others $other }}
+{{- end }}
+{{- range $pod := prepend $others $pod }}
+---
 # The StatefulSet finds this claim by its name, and it outlives the restore.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: data-{{ $pod }}
   labels:
-    {{- include "assent.selector" . | nindent 4 }}
+    {{- include "assent.selector" $ | nindent 4 }}
   annotations:
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
-  {{- include "assent.claim" . | trim | nindent 2 }}
+  {{- include "assent.claim" $ | trim | nindent 2 }}
+{{- end }}
 {{- with $restore.lineage }}
 ---
 apiVersion: v1
@@ -27,12 +38,20 @@ metadata:
 data:
   signed: {{ toJson . }}
 {{- end }}
+{{- range $pod := prepend (empty $restore.lineage | ternary $others list) $pod }}
+{{- $isOther := has $pod $others }}
+{{- with $ }}
 ---
-# First NAME-restore fills the volume and prints the lineage; then NAME-lineage puts the signed one into the archive.
+# First NAME-restore fills the volume and prints the lineage, and each POD-identity prints an identity. Then NAME-lineage puts the signed
+# lineage into the archive.
 apiVersion: batch/v1
 kind: Job
 metadata:
+  {{- if $isOther }}
+  name: {{ $pod }}-identity
+  {{- else }}
   name: {{ $name }}-{{ empty $restore.lineage | ternary "restore" "lineage" }}
+  {{- end }}
   labels:
     {{- include "assent.labels" . | nindent 4 }}
 spec:
@@ -54,14 +73,14 @@ spec:
       containers:
         - name: assentd
           args:
-            - restore
+            - {{ ternary "init" "restore" $isOther }}
             - --config=/etc/assent/assentd.toml
             {{- if $restore.lineage }}
             - --lineage=/restore/signed
             {{- with $restore.skipEntries }}
             - {{ printf "--skip-entries=%s" . | quote }}
             {{- end }}
-            {{- else }}
+            {{- else if not $isOther }}
             - {{ empty $restore.fromClaim | ternary (.Values.backup.url | default "/backups") "/restore/ledger" | printf "--from=%s" | quote }}
             - --out=/data/restored
             - --print-lineage
@@ -78,7 +97,7 @@ spec:
           {{- include "assent.jobContainer" (list . $pod) | nindent 10 }}
           volumeMounts:
             {{- include "assent.mounts" . | trim | nindent 12 }}
-            {{- if or $restore.lineage $restore.fromClaim }}
+            {{- if and (not $isOther) (or $restore.lineage $restore.fromClaim) }}
             - name: restore
               mountPath: /restore
             {{- end }}
@@ -91,10 +110,12 @@ spec:
         - name: restore
           configMap:
             name: {{ $name }}-lineage
-        {{- else if $restore.fromClaim }}
+        {{- else if and (not $isOther) $restore.fromClaim }}
         - name: restore
           persistentVolumeClaim:
             claimName: {{ $restore.fromClaim }}
         {{- end }}
+{{- end }}
+{{- end }}
 {{- include "assent.jobPolicy" (list . $labels) }}
 {{- end }}

@@ -84,7 +84,7 @@ pub struct ShowArgs {
 /// A list to submit.
 #[derive(Debug, Args)]
 pub struct SubmitArgs {
-    /// File from `assent keys endorse` or `assent keys retire`
+    /// File from `assent keys endorse`, `assent keys retire` or `assent keys lineage --keys`
     #[arg(value_name = "FILE")]
     file: PathBuf,
 }
@@ -217,6 +217,12 @@ pub fn read_endorsements(path: &Path, origin: &Origin, root: &PublicKey) -> Resu
 }
 
 fn write_list(context: &Context, path: &Path, statements: &[Statement]) -> Result<(), CliError> {
+    save(path, statements)?;
+    print(context, statements)
+}
+
+/// Writes a list for `assent keys submit`.
+pub fn save(path: &Path, statements: &[Statement]) -> Result<(), CliError> {
     let mut bytes = b"[".to_vec();
     for (position, statement) in statements.iter().enumerate() {
         if position > 0 {
@@ -225,17 +231,20 @@ fn write_list(context: &Context, path: &Path, statements: &[Statement]) -> Resul
         bytes.extend_from_slice(&statement.canonical()?);
     }
     bytes.extend_from_slice(b"]\n");
-    files::write_public(path, &bytes)?;
-    print(context, statements)
+    files::write_public(path, &bytes)
 }
 
 fn print(context: &Context, statements: &[Statement]) -> Result<(), CliError> {
-    let rows: Vec<Vec<String>> = statements.iter().map(Statement::row).collect();
     let items: Vec<Value> = statements
         .iter()
         .map(|s| Ok(serde_json::from_slice(&s.canonical()?).unwrap_or(Value::Null)))
         .collect::<Result<_, CliError>>()?;
-    context.out().emit(&Value::Array(items), || table(&["ACTION", "ROLE", "FROM", "TO", "PUBLIC KEY", "NAME"], &rows))
+    context.out().emit(&Value::Array(items), || as_table(statements))
+}
+
+pub fn as_table(statements: &[Statement]) -> String {
+    let rows: Vec<Vec<String>> = statements.iter().map(Statement::row).collect();
+    table(&["ACTION", "ROLE", "FROM", "TO", "PUBLIC KEY", "NAME"], &rows)
 }
 
 pub fn show(context: &Context, args: &ShowArgs) -> Result<(), CliError> {
