@@ -3,13 +3,13 @@
 use assent_kernel::command::{ApprovalAction, CommandBody, Completion, Evaluate, QuestionAnswer};
 use assent_kernel::limits::{JUSTIFICATION_BYTES_MAX, SUSPENDED_CALLS_MAX, SUSPENSIONS_MAX};
 use assent_kernel::machine::CommandAnswer;
-use assent_kernel::reason::ReasonCode::{RateExceeded, TooManyWaiting};
+use assent_kernel::reason::ReasonCode::{PolicyError, RateExceeded, TooManyWaiting};
 use assent_kernel::refusal::Refusal;
 use assent_kernel::verdict::Verdict;
 
 use crate::call_lifecycle::{for_user, me, pay, runs, vote, world_at};
 use crate::support::World;
-use crate::support::calls::{decide, denied};
+use crate::support::calls::{activate_baseline, decide, denied};
 
 /// Equals the kernel's private `INDEXED_APPROVALS_MAX`.
 const END_USERS_MAX: usize = 2_000;
@@ -66,6 +66,16 @@ fn a_call_is_approved_for_end_users_up_to_the_limit() {
     // The subject's index of approvals is full too.
     assert_eq!(decide(&mut world, pay(2)).verdict, Verdict::Escalate);
     assert!(runs(&mut world, for_user("0", pay(1)), Completion::Success));
+}
+
+#[test]
+fn a_call_that_needs_more_approvers_than_can_vote_is_denied() {
+    let roles: Vec<String> = (0..16).map(|number| format!("r{number}")).collect();
+    let mut world = world_that(&format!("escalate, approval: {{roles: [{}]}}", roles.join(", ")));
+    assert_eq!(decide(&mut world, pay(1)).verdict, Verdict::Escalate);
+    let baseline = "name: b\nversion: 1\nrules: [{id: b, match: {}, decision: escalate, approval: {role: other}}]";
+    activate_baseline(&mut world, baseline);
+    denied(&decide(&mut world, pay(2)), &[PolicyError]);
 }
 
 #[test]

@@ -36,6 +36,10 @@ pub(in crate::decide) fn attach<S: StateRead>(
     let Some(subject) = body.subject.clone() else { return };
     let tenant = &asked.caller.tenant;
     let need = need.unwrap_or_default();
+    if need.required > APPROVERS_MAX as u32 && Version::in_force(ctx.state).checks_stored_limits() {
+        // No approval could collect these votes.
+        return deny(body, ReasonCode::PolicyError);
+    }
     if asked.approved_by.is_some_and(|given| given.signed) && !body.codes.contains(&ReasonCode::SignaturesRequired) {
         // The new approval must meet all requirements at once, also the one that its predecessor met.
         body.codes.push(ReasonCode::SignaturesRequired);
