@@ -266,7 +266,11 @@ async fn restore(args: &RestoreArgs) -> Result<(), String> {
     warnings.iter().for_each(|warning| println!("warning: {warning}"));
     println!("{anchors}");
     let keys = args.out.join(backup::KEYS_FILE);
-    println!("to continue, sign with the root key: assent keys lineage {} --keys {}", lineage.display(), keys.display());
+    println!(
+        "to continue, sign with the root key: assent keys lineage {} --keys {}",
+        lineage.display(),
+        keys.display()
+    );
     for (prefix, path) in [("lineage", lineage), ("keys", keys)].iter().filter(|_| args.print_lineage) {
         let text = std::fs::read_to_string(path).map_err(|e| format!("{}: {e}", path.display()))?;
         text.lines().for_each(|line| println!("{prefix}:{line}"));

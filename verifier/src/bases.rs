@@ -60,7 +60,11 @@ fn share_subtrees(one: &Frontier, other: &Frontier) -> bool {
 
 impl Walker<'_> {
     pub(crate) fn base_finding(&self, span: &SpanDir, kind: Kind, detail: impl Into<String>) -> Finding {
-        Finding::new(kind, span.start(), detail).at(format!("{}/{}", self.ledger.at(span.name.end).prefix, Base::path(span.name.end)))
+        Finding::new(kind, span.start(), detail).at(format!(
+            "{}/{}",
+            self.ledger.at(span.name.end).prefix,
+            Base::path(span.name.end)
+        ))
     }
 
     /// The ends of all chains that the verified spans show.

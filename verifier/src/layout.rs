@@ -68,11 +68,18 @@ impl LedgerDir {
 
     fn with_shared(self) -> Result<LedgerDir, VerifyError> {
         let path = self.dir.join(SharedSpans::FILE);
-        if !is_file(&path) {
+        // The ledger's first archive, which has the lineage notes, shares nothing.
+        if !is_file(&path) || (self.lineage.is_none() && is_dir(&self.dir.join(lineage::NOTES))) {
             return Ok(self);
         }
-        let malformed = || io::Error::other("the list of shared spans is malformed, or its line endings were converted");
-        let parse = |bytes: Option<Vec<u8>>| bytes.and_then(|bytes| SharedSpans::parse(&bytes)).ok_or_else(malformed);
+        let size_max = self.lineage.as_ref().map_or(TreeSize(u64::MAX), |lineage| lineage.size);
+        let malformed = || {
+            io::Error::other(
+                "the list of shared spans is malformed, exceeds its lineage, or has converted line endings",
+            )
+        };
+        let parse =
+            |bytes: Option<Vec<u8>>| bytes.and_then(|bytes| SharedSpans::parse(&bytes, size_max)).ok_or_else(malformed);
         let shared = read_capped(&path, LINEAGE_BYTES_MAX).and_then(parse);
         Ok(LedgerDir { shared: shared.map_err(|source| VerifyError::Io { path, source })?, ..self })
     }
@@ -152,9 +159,7 @@ pub fn find_ledger(
         if !found.is_empty() {
             break;
         }
-        let named = |dir: &PathBuf| {
-            Some(LedgerDir::new(dir.file_name()?.to_str()?.to_owned(), dir.clone()))
-        };
+        let named = |dir: &PathBuf| Some(LedgerDir::new(dir.file_name()?.to_str()?.to_owned(), dir.clone()));
         found = level.iter().filter(|dir| is_ledger(dir)).filter_map(named).collect();
         if found.is_empty() {
             level = level.iter().flat_map(|dir| subdirectories(dir).unwrap_or_default()).collect();
@@ -173,7 +178,8 @@ pub fn find_ledger(
 }
 
 fn is_ledger(dir: &Path) -> bool {
-    has_spans(dir) || (is_dir(&dir.join(lineage::NOTES)) && !later_archives(dir).is_empty())
+    let shares_spans = is_file(&dir.join(SharedSpans::FILE)) && has_spans(&dir.join(".."));
+    has_spans(dir) || shares_spans || (is_dir(&dir.join(lineage::NOTES)) && !later_archives(dir).is_empty())
 }
 
 fn has_spans(dir: &Path) -> bool {

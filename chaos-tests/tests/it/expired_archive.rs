@@ -129,8 +129,6 @@ async fn an_archive_stays_valid_while_it_expires() {
         node.anchor().of_lineage(1).begin_with(node.anchor(), TreeSize(coverage.size)).await.unwrap();
     }
     let copy = anchors.join(ledger_prefix(node.origin())).join("from-1");
-    // As the new lineage's first upload would.
-    fs::create_dir(copy.join("spans.2")).unwrap();
     assert_eq!(check(&copy, None, Verdict::Valid).coverage.expired, coverage.expired);
     fs::remove_dir_all(copy).unwrap();
 

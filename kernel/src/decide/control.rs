@@ -9,9 +9,9 @@ use super::spans::retention_days;
 use super::{credentials, holds, policy, signers};
 use crate::command::{ControlCommand, KillTarget, PayloadReadCount, TenantSettings};
 use crate::event::{
-    EntriesLost, Event, EventBody, JUSTIFICATION_ROLE, KernelActivated, KillSwitchSet, LedgerRestored, OperatorRecovered,
-    PayloadErased, PayloadIntent, PayloadsRead, PrincipalEnabled, RetentionSet, StorageChecked, TenantConfigured,
-    TenantDisabled,
+    EntriesLost, Event, EventBody, JUSTIFICATION_ROLE, KernelActivated, KillSwitchSet, LedgerRestored,
+    OperatorRecovered, PayloadErased, PayloadIntent, PayloadsRead, PrincipalEnabled, RetentionSet, StorageChecked,
+    TenantConfigured, TenantDisabled,
 };
 use crate::limits::{KERNEL_VERSION, KERNEL_VERSIONS};
 use crate::reason::ReasonCode;
@@ -80,7 +80,12 @@ pub(super) fn control<S: StateRead>(ctx: &Context<'_, S>, asked: &ControlCommand
     }
 }
 
-fn record_loss<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, lineage: u32, since: Time) -> Result<Vec<Event>, Refusal> {
+fn record_loss<S: StateRead>(
+    ctx: &Context<'_, S>,
+    tenant: &TenantId,
+    lineage: u32,
+    since: Time,
+) -> Result<Vec<Event>, Refusal> {
     if !tenant.is_system() {
         known_tenant(ctx, tenant)?;
     }

@@ -330,8 +330,12 @@ fn caller(recorded: &Recorded, attested: bool, state: &impl StateRead) -> Caller
     let found = [entry.tenant.clone(), TenantId::system()]
         .into_iter()
         .find_map(|tenant| Some((role_of(state, &tenant, &credential)?, tenant)));
+    // Only a revocation's decision reads the restore's role, and a tenant's credential may have the same name.
+    let is_revocation = matches!(recorded.body, Some(EventBody::CredentialRevoked(_)));
+    if is_revocation && credential == Caller::RESTORE && !matches!(found, Some((Role::Operator, _))) {
+        return Caller::restore();
+    }
     let (role, tenant) = match found {
-        None if credential == Caller::RESTORE => return Caller::restore(),
         // A call is its tenant's, whoever shares a credential's name.
         Some((role, tenant)) if !matches!(recorded.body, Some(EventBody::Decision(_))) => (role, tenant),
         _ => (Role::Agent, entry.tenant.clone()),

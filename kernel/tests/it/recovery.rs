@@ -1,6 +1,8 @@
 //! The last operator stays, the root key registers a new one, and a restore voids what was outstanding and records its loss.
 
-use assent_kernel::command::{Caller, CommandBody, Completion, ControlCommand, Evaluate, ExecutionCommand, RetentionCommand, Role};
+use assent_kernel::command::{
+    Caller, CommandBody, Completion, ControlCommand, Evaluate, ExecutionCommand, RetentionCommand, Role,
+};
 use assent_kernel::event::OperatorRecovered;
 use assent_kernel::machine::CommandAnswer;
 use assent_kernel::reason::ReasonCode::{self, *};

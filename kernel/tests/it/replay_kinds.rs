@@ -322,7 +322,7 @@ fn a_changed_record_of_each_kind_is_found() {
     let unseen = |found: &BTreeSet<String>| -> BTreeSet<&str> {
         EventBody::KINDS.iter().copied().filter(|kind| !found.contains(*kind)).collect()
     };
-    let scripted: [fn() -> World; 10] = [
+    let scripted: [fn() -> World; 11] = [
         corners,
         crate::issuers::short_exchange,
         crate::signed_approvals::short_signing,

@@ -36,11 +36,11 @@ impl SharedSpans {
         self.parts.iter().filter(|(last, _)| size <= *last).map(|(_, lineage)| *lineage).collect()
     }
 
-    /// Parses the canonical form.
-    pub fn parse(bytes: &[u8]) -> Option<SharedSpans> {
+    /// Parses the canonical form. `size_max` is the signed size of the lineage, so that a list cannot bring back lost spans.
+    pub fn parse(bytes: &[u8], size_max: TreeSize) -> Option<SharedSpans> {
         let part = |line: &str| {
             let (size, lineage) = line.split_once(' ')?;
-            Some((size.parse().ok()?, lineage.parse().ok()?))
+            Some((size.parse().ok().filter(|size| *size <= size_max)?, lineage.parse().ok()?))
         };
         let lines = core::str::from_utf8(bytes).ok()?.lines().skip(1);
         let shared = SharedSpans { parts: lines.map(part).collect::<Option<_>>()? };
@@ -68,14 +68,15 @@ mod tests {
         assert_eq!(second.lineages_from(TreeSize(11)), [1]);
         assert_eq!(second.continued(2, TreeSize(30)), second);
         assert_eq!(second.continued(2, TreeSize(5)).to_string(), "assent/shared-spans/1\n5 0\n");
-        assert_eq!(SharedSpans::parse(second.to_string().as_bytes()), Some(second));
+        assert_eq!(SharedSpans::parse(second.to_string().as_bytes(), TreeSize(29)), None);
+        assert_eq!(SharedSpans::parse(second.to_string().as_bytes(), TreeSize(30)), Some(second));
     }
 
     #[test]
     fn only_the_canonical_form_is_read() {
         for lines in ["10 0", "010 0\n", "10 0\r\n", "10 1\n30 1\n", "30 0\n10 1\n", "10 ../1\n"] {
-            assert_eq!(SharedSpans::parse(format!("{VERSION}\n{lines}").as_bytes()), None, "{lines}");
+            assert_eq!(SharedSpans::parse(format!("{VERSION}\n{lines}").as_bytes(), TreeSize(99)), None, "{lines}");
         }
-        assert_eq!(SharedSpans::parse(b"assent/shared-spans/2\n10 0\n"), None);
+        assert_eq!(SharedSpans::parse(b"assent/shared-spans/2\n10 0\n", TreeSize(99)), None);
     }
 }

@@ -11,7 +11,9 @@ use assent_ledger::lineage::LineageNote;
 
 use super::lost;
 use super::record::{Recording, has_begun};
-use super::restore::{INCOMPLETE, LOSSY, RestoreError, UNFINISHED, check_archive, failed, is_unfinished, reachable_anchor};
+use super::restore::{
+    INCOMPLETE, LOSSY, RestoreError, UNFINISHED, check_archive, failed, is_unfinished, reachable_anchor,
+};
 use crate::config::identity::NodeIdentity;
 use crate::config::{Config, key_files};
 use crate::seal::compare::last_anchored;
@@ -22,6 +24,8 @@ use crate::support::files;
 
 /// The file in the data directory that keeps [`Finished::report`] for a repeated command.
 const REPORT: &str = "restore-report";
+/// The mark of an unfinished directory once entries were skipped, so that a retry cannot forget them.
+const SKIPPING: &[u8] = b"skipping\n";
 
 /// A completed restore.
 #[derive(Debug)]
@@ -41,7 +45,11 @@ pub async fn begin_lineage(config: &Config, file: &Path) -> Result<u32, RestoreE
 /// Publishes the signed lineage, and applies the lost restrictions again, except those at the positions in `skip`.
 ///
 /// A crash leaves an unfinished directory, and the next attempt finds what was written. Repeating it after it has succeeded changes nothing.
-pub async fn finish_restore(config: &Config, file: &Path, skip: &[RangeInclusive<u64>]) -> Result<Finished, RestoreError> {
+pub async fn finish_restore(
+    config: &Config,
+    file: &Path,
+    skip: &[RangeInclusive<u64>],
+) -> Result<Finished, RestoreError> {
     let data_dir = &config.data_dir;
     let _folder = files::keep_to_oneself(data_dir).map_err(failed)?;
     let wrong = |what: &dyn fmt::Display| failed(format!("{}: {what}", file.display()));
@@ -61,8 +69,7 @@ pub async fn finish_restore(config: &Config, file: &Path, skip: &[RangeInclusive
     let progress = store.progress().borrow().clone();
     note.verify(&ledger.root_key).map_err(|_| wrong(&"not signed by the ledger's root key: assent keys lineage"))?;
     let lineage = &note.lineage;
-    let is_same =
-        (lineage.size, lineage.root) == (progress.size, progress.root) || has_begun(&store, lineage);
+    let is_same = (lineage.size, lineage.root) == (progress.size, progress.root) || has_begun(&store, lineage);
     if !is_same || !lineage.was_begun_by(identity.id) {
         return Err(wrong(&"it refers to a different restored copy than the one in data_dir"));
     }
@@ -71,12 +78,17 @@ pub async fn finish_restore(config: &Config, file: &Path, skip: &[RangeInclusive
     before.retain(|note| note.lineage.number < lineage.number);
     if !skip.is_empty() {
         // A wrong flag fails before the old nodes are fenced.
-        Recording::new(&store, lineage, &lost::read(&anchor, &before, &store, lineage).await?).skip(skip).map_err(failed)?;
+        Recording::new(&store, lineage, &lost::read(&anchor, &before, &store, lineage).await?, &[])
+            .check_skips(skip)
+            .map_err(failed)?;
+        files::write_durably(&data_dir.join(UNFINISHED), SKIPPING, 0o600).map_err(failed)?;
+    } else if mark == SKIPPING {
+        return Err(failed("the interrupted attempt had --skip-entries; give them again, or start over with --from"));
     }
     publish(config, &anchor, &archive_of(&anchor, &before), &store, &note).await?;
     let lost = lost::read(&anchor, &before, &store, lineage).await?;
     let (begun, skip) = (lineage.clone(), skip.to_vec());
-    let write = move || Recording::new(&store, &begun, &lost).skip(&skip)?.write(lost.exist || mark == LOSSY);
+    let write = move || Recording::new(&store, &begun, &lost, &skip).write(lost.exist || mark == LOSSY);
     let lines = tokio::task::spawn_blocking(write).await.map_err(failed)?.map_err(failed)?;
     let report: String = lines.into_iter().map(|line| line + "\n").collect();
     files::write_durably(&data_dir.join(REPORT), report.as_bytes(), 0o600).map_err(failed)?;
@@ -94,20 +106,23 @@ async fn publish(
     note: &LineageNote,
 ) -> Result<(), RestoreError> {
     let (lineage, number) = (&note.lineage, note.lineage.number);
-    let is_published = anchor.lineage(number).await.map_err(failed)?.is_some();
-    if !is_published && check_archive(config, archive, store).await?.0 != lineage.lost {
+    let published = anchor.lineage(number).await.map_err(failed)?;
+    if published.is_none() && check_archive(config, archive, store).await?.0 != lineage.lost {
         return Err(failed(format!(
             "the archive has changed since the first step, so the old nodes may still be running; lineage {number} was not started: \
              keep using those nodes, or stop them and repeat the restore with --from"
         )));
     }
+    // Before the note, so that a crash cannot leave a lineage without its earlier spans.
+    if lineage.lost.is_some() && published.as_ref().is_none_or(|published| published == note) {
+        let until = last_anchored(store).map_err(failed)?.map_or(TreeSize(0), |row| row.size);
+        anchor.of_lineage(number).begin_with(archive, until).await.map_err(failed)?;
+    }
     if anchor.begin_lineage(note).await.map_err(failed)? != *note {
         return Err(failed(format!("lineage {number} was started by another node: restore again, or join that node")));
     }
-    if lineage.lost.is_some() {
-        let until = last_anchored(store).map_err(failed)?.map_or(TreeSize(0), |row| row.size);
-        anchor.of_lineage(number).begin_with(archive, until).await.map_err(failed)?;
-    } else if !has_begun(store, lineage) && check_archive(config, archive, store).await?.0.is_some() {
+    if lineage.lost.is_none() && !has_begun(store, lineage) && check_archive(config, archive, store).await?.0.is_some()
+    {
         // An upload was in flight. The directory stays unfinished, so that the first step accepts it again.
         return Err(failed(format!(
             "the old nodes anchored more entries while lineage {number} was being started, and are now fenced; repeat the restore \
@@ -123,7 +138,10 @@ async fn already_begun(config: &Config, note: &LineageNote) -> Result<Finished, 
     let is_founder = NodeIdentity::load(&config.data_dir).is_ok_and(|identity| note.lineage.was_begun_by(identity.id));
     let anchor = reachable_anchor(config).await?;
     if is_founder && anchor.lineage(number).await.map_err(failed)?.as_ref() == Some(note) {
-        return Ok(Finished { lineage: number, report: fs::read_to_string(config.data_dir.join(REPORT)).unwrap_or_default() });
+        return Ok(Finished {
+            lineage: number,
+            report: fs::read_to_string(config.data_dir.join(REPORT)).unwrap_or_default(),
+        });
     }
     Err(failed(format!("{} has no restored ledger that is waiting for a lineage", config.data_dir.display())))
 }

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use assent_kernel::event::EventBody;
+use assent_kernel::event::{EventBody, PolicyDecision, ToolRequest, ToolResponse};
 use assent_ledger::archive::{BundleReader, Layout, SpanFolder, SpanObject};
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, leaf_hash};
@@ -17,7 +17,7 @@ use super::limits::{LOST_BUNDLE_BYTES_MAX, LOST_BUNDLES_AT_ONCE};
 use super::reapply::{LostEntry, subject_of};
 use super::restore::{RestoreError, failed, not_compared};
 use crate::seal::base::frontier;
-use crate::seal::compare::co_signed;
+use crate::seal::compare::{co_signed, learn_from};
 use crate::store::Store;
 use crate::store::anchor::{AnchorTarget, archive_of};
 
@@ -41,20 +41,45 @@ pub(super) async fn read(
     store: &Store,
     lineage: &Lineage,
 ) -> Result<LostEntries, RestoreError> {
-    let mut archives = vec![(archive_of(anchor, earlier), lineage.lost)];
+    let mut archives = vec![(archive_of(anchor, earlier), lineage)];
     let mut rest = earlier;
-    while let Some((note, before)) = rest.split_first().filter(|(note, _)| lineage.size <= note.lineage.size) {
-        archives.extend(note.lineage.lost.map(|lost| (archive_of(anchor, before), Some(lost))));
+    while let Some((note, before)) = rest.split_first() {
+        if lineage.size > note.lineage.size && descends_from(store, &note.lineage)? {
+            break;
+        }
+        archives.push((archive_of(anchor, before), &note.lineage));
         rest = before;
     }
     let mut reader = Reader { store, size: lineage.size, seen: BTreeSet::new(), found: LostEntries::default() };
-    for (archive, lost) in archives.into_iter().rev() {
-        if let Some(lost) = lost {
-            reader.found.exist = true;
-            reader.archive(&archive, lost.size).await?;
+    let mut begun = None;
+    for (archive, successor) in archives.into_iter().rev() {
+        let Some(lost) = successor.lost.filter(|lost| lost.size > lineage.size) else { continue };
+        let mut older = std::mem::take(&mut reader.found.entries);
+        reader.archive(&archive, lost.size).await?;
+        if let Some(begun) =
+            begun.replace(successor.size).filter(|begun| *begun < lost.size && reader.found.gaps.is_empty())
+        {
+            // This archive shows which of them the earlier restore repeated. It skipped the others on purpose.
+            older.retain(|entry| entry.seq.0 < begun.0 || !entry.destroys());
         }
+        reader.found.entries.splice(..0, older);
+        reader.found.exist = true;
     }
     Ok(reader.found)
+}
+
+/// Whether the store has a lineage's restore entry or its founder's keys.
+fn descends_from(store: &Store, lineage: &Lineage) -> Result<bool, RestoreError> {
+    let leaf = store.local_entry(Seq(lineage.size.0)).map_err(failed)?.unwrap_or_default();
+    let first = EntryView::parse(&leaf).ok().and_then(|entry| body_of(&entry));
+    let keyring = store.keyring().transpose().map_err(failed)?;
+    let mut nodes = keyring.iter().flat_map(|keyring| keyring.keys()).filter_map(|key| key.node);
+    Ok(matches!(first, Some(EventBody::LedgerRestored(it)) if it.lineage == lineage.number)
+        || nodes.any(|node| lineage.was_begun_by(node)))
+}
+
+fn body_of(entry: &EntryView<'_>) -> Option<EventBody> {
+    EventBody::from_value(entry.kind, &entry.body_value().ok()?)?.ok()
 }
 
 struct Reader<'a> {
@@ -70,9 +95,12 @@ impl Reader<'_> {
     /// Reads the spans after the last one that the restored ledger anchored. They should reach `end`.
     async fn archive(&mut self, archive: &AnchorTarget, end: TreeSize) -> Result<(), RestoreError> {
         let store = self.store;
-        let mut keyring = store.keyring().ok_or_else(|| failed("the restored data contains no ledger"))?.map_err(failed)?;
+        let mut keyring =
+            store.keyring().ok_or_else(|| failed("the restored data contains no ledger"))?.map_err(failed)?;
         let mut tree = frontier(store, store.view().progress().unwrap_or_default().anchored.0).map_err(failed)?;
-        for folder in archive.spans_from(Seq(tree.size().0)).await.map_err(not_compared)? {
+        let spans = archive.spans_from(Seq(tree.size().0)).await.map_err(not_compared)?;
+        learn_from(archive, store, &mut keyring, &spans).await.map_err(not_compared)?;
+        for folder in spans {
             if folder.span.start.0 != tree.size().0 {
                 continue;
             }
@@ -95,7 +123,12 @@ impl Reader<'_> {
     }
 
     /// Reads the entries with these verified hashes.
-    async fn span(&mut self, archive: &AnchorTarget, folder: SpanFolder, hashes: Vec<Hash>) -> Result<(), RestoreError> {
+    async fn span(
+        &mut self,
+        archive: &AnchorTarget,
+        folder: SpanFolder,
+        hashes: Vec<Hash>,
+    ) -> Result<(), RestoreError> {
         let (mut wanted, mut entries) = (BTreeSet::new(), Vec::new());
         for (seq, hash) in (folder.span.start.0..).zip(hashes) {
             if seq >= self.size.0 || self.store.leaf_hash_at(Seq(seq)).map_err(failed)? != Some(hash) {
@@ -142,12 +175,12 @@ async fn bundles(archive: &AnchorTarget, folder: SpanFolder) -> Result<Vec<(Span
 fn administrative(leaf: &[u8]) -> Result<Option<LostEntry>, RestoreError> {
     let entry = EntryView::parse(leaf).map_err(failed)?;
     // Most entries are calls, whose bodies need not be parsed.
-    if entry.kind.starts_with("dare.") {
+    if matches!(entry.kind, PolicyDecision::KIND | ToolRequest::KIND | ToolResponse::KIND) {
         return Ok(None);
     }
-    let body = EventBody::from_value(entry.kind, &entry.body_value().map_err(failed)?).and_then(Result::ok);
-    let body = body.ok_or_else(|| failed(format!("lost entry {} needs a newer release of assentd", entry.seq)))?;
+    let body =
+        body_of(&entry).ok_or_else(|| failed(format!("lost entry {} needs a newer release of assentd", entry.seq)))?;
     let tenant: TenantId = entry.tenant.parse().map_err(failed)?;
-    let run = entry.run_id.as_deref().unwrap_or_default();
-    Ok(subject_of(&body).map(|subject| LostEntry { seq: entry.seq, tenant, subject: subject + run, body }))
+    let run = entry.run_id.as_ref().map(|run| format!(" in run {run}")).unwrap_or_default();
+    Ok(subject_of(&body).map(|subject| LostEntry { seq: entry.seq, tenant, subject: subject + &run, body }))
 }

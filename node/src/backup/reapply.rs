@@ -3,9 +3,11 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::ops::RangeInclusive;
 
 use assent_kernel::command::{CommandBody, ControlCommand};
-use assent_kernel::event::{EventBody, HoldPlaced};
+use assent_kernel::event::{EventBody, HoldPlaced, MemoryOp};
+use assent_kernel::verdict::Verdict;
 use assent_ledger::ids::{Seq, TenantId, Time, TreeSize};
 use assent_ledger::signing::Change;
 
@@ -18,9 +20,17 @@ pub(super) struct LostEntry {
     pub body: EventBody,
 }
 
+impl LostEntry {
+    /// Whether it destroys payload keys.
+    pub const fn destroys(&self) -> bool {
+        matches!(self.body, EventBody::PayloadErased(_) | EventBody::TenantOffboarded(_))
+    }
+}
+
 impl fmt::Display for LostEntry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let text = format!("entry {}, tenant {}: {} {}", self.seq, self.tenant, self.body.kind(), self.subject.escape_debug());
+        let text =
+            format!("entry {}, tenant {}: {} {}", self.seq, self.tenant, self.body.kind(), self.subject.escape_debug());
         f.write_str(text.trim_end())
     }
 }
@@ -47,6 +57,12 @@ pub(super) fn subject_of(body: &EventBody) -> Option<String> {
         EventBody::PayloadErased(it) => format!("a payload of entry {}", it.entry),
         EventBody::RetentionSet(it) => format!("{} days", it.days),
         EventBody::KernelActivated(it) => format!("version {}", it.version),
+        EventBody::CapabilityRevoked(it) => it.lease.clone(),
+        EventBody::MemoryAccess(it)
+            if it.effective == Verdict::Allow && matches!(it.op, MemoryOp::Forget | MemoryOp::Quarantine) =>
+        {
+            format!("{} {} {}", it.op.name(), it.namespace, it.key.as_deref().unwrap_or_default())
+        }
         EventBody::TenantCreated(it) if it.named.is_some() => String::new(),
         EventBody::RunModeChanged(_)
         | EventBody::TenantOffboarded(_)
@@ -61,33 +77,56 @@ pub(super) fn subject_of(body: &EventBody) -> Option<String> {
 }
 
 /// The circumstances of a restore.
-pub(super) struct Restore {
+pub(super) struct Restore<'a> {
     /// The size of the restored ledger.
     pub size: TreeSize,
     pub now: Time,
     /// Whether all lost entries could be read.
     pub is_complete: bool,
+    pub skip: &'a [RangeInclusive<u64>],
 }
 
 /// The entries in the order of their application, each with its command, or `None` if it is left to the operator.
-pub(super) fn plan<'a>(entries: &'a [LostEntry], restore: &Restore) -> Vec<(&'a LostEntry, Option<CommandBody>)> {
-    let disabled = entries.iter().filter(|entry| matches!(entry.body, EventBody::PrincipalDisabled(_)));
-    let disabled: BTreeSet<_> = disabled.map(|entry| (&entry.tenant, &entry.subject)).collect();
-    // The key of a lost payload is lost too, and its position will be reused.
-    let is_moot = |entry: &LostEntry| matches!(&entry.body, EventBody::PayloadErased(it) if it.entry.0 >= restore.size.0);
-    let step = |entry: &'a LostEntry| (entry, command(entry, restore, disabled.contains(&(&entry.tenant, &entry.subject))));
-    let mut steps: Vec<_> = entries.iter().filter(|entry| !is_moot(entry)).map(step).collect();
+pub(super) fn plan<'a>(entries: &'a [LostEntry], restore: &Restore<'_>) -> Vec<(&'a LostEntry, Option<CommandBody>)> {
+    let (mut disabled, mut destroying, mut steps) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
+    // Backwards, because some entries are repeated only if a later one needs them.
+    for entry in entries.iter().rev() {
+        let is_wanted = match &entry.body {
+            // The key of a lost payload is lost too, and its position will be reused.
+            EventBody::PayloadErased(it) if it.entry.0 >= restore.size.0 => continue,
+            _ if restore.skip.iter().any(|range| range.contains(&entry.seq.0)) => false,
+            // A person needs no registration to sign in, but does need one to be disabled.
+            EventBody::PrincipalRegistered(it) => disabled.contains(&(&entry.tenant, &it.subject)),
+            // An entry that cannot be read may have placed the hold again.
+            EventBody::HoldReleased(_) => restore.is_complete && destroying.contains(&entry.tenant),
+            _ => true,
+        };
+        match &entry.body {
+            EventBody::PrincipalDisabled(it) if is_wanted => disabled.extend([(&entry.tenant, &it.subject)]),
+            _ if is_wanted && entry.destroys() => destroying.extend([entry.tenant.clone(), TenantId::system()]),
+            _ => {}
+        }
+        steps.push((entry, command(entry, restore).filter(|_| is_wanted)));
+    }
+    steps.reverse();
     // A disabled tenant refuses some commands, and it may have been enabled for them.
     steps.sort_by_key(|(entry, _)| matches!(entry.body, EventBody::TenantDisabled(_)));
     steps
 }
 
-fn command(entry: &LostEntry, restore: &Restore, is_disabled: bool) -> Option<CommandBody> {
+fn command(entry: &LostEntry, restore: &Restore<'_>) -> Option<CommandBody> {
     let tenant = entry.tenant.clone();
     let is_repeated = match &entry.body {
-        EventBody::PrincipalDisabled(it) => return Some(CommandBody::DisablePrincipal { tenant, subject: it.subject.clone() }),
+        EventBody::PrincipalDisabled(it) => {
+            return Some(CommandBody::DisablePrincipal { tenant, subject: it.subject.clone() });
+        }
         EventBody::KillSwitchSet(it) if it.engaged => {
-            let switch = ControlCommand::KillSwitch { tenant, target: it.target.clone(), engaged: true, justification: Vec::new() };
+            let switch = ControlCommand::KillSwitch {
+                tenant,
+                target: it.target.clone(),
+                engaged: true,
+                justification: Vec::new(),
+            };
             return Some(CommandBody::Control(Box::new(switch)));
         }
         EventBody::CredentialExpirySet(it) if it.expires <= restore.now => {
@@ -99,16 +138,14 @@ fn command(entry: &LostEntry, restore: &Restore, is_disabled: bool) -> Option<Co
             return EventBody::from(hold).plain_command(tenant, restore.now, Vec::new());
         }
         EventBody::RetentionConfigured(it) => !it.destroy_expired,
-        // A person needs no registration to sign in, but does need one to be disabled.
-        EventBody::PrincipalRegistered(_) => is_disabled,
-        // A later erasure needs the release. An entry that cannot be read may have placed the hold again.
-        EventBody::HoldReleased(_) => restore.is_complete,
         EventBody::TenantDisabled(it) => it.disabled,
         EventBody::SignersChanged(it) => matches!(it.change, Change::Revoke(_)),
         EventBody::CredentialRevoked(_)
         | EventBody::CredentialExpirySet(_)
         | EventBody::IssuerRemoved(_)
+        | EventBody::PrincipalRegistered(_)
         | EventBody::HoldPlaced(_)
+        | EventBody::HoldReleased(_)
         | EventBody::PayloadErased(_)
         | EventBody::TenantOffboarded(_) => true,
         _ => false,
@@ -120,13 +157,20 @@ fn command(entry: &LostEntry, restore: &Restore, is_disabled: bool) -> Option<Co
 mod tests {
     use super::*;
     use assent_kernel::command::RetentionCommand;
-    use assent_kernel::event::{CredentialExpirySet, HoldReleased, PayloadErased, PrincipalDisabled, PrincipalRegistered, TenantDisabled};
+    use assent_kernel::event::{
+        CredentialExpirySet, HoldReleased, PayloadErased, PrincipalDisabled, PrincipalRegistered, TenantDisabled,
+    };
     use assent_ledger::hash::Hash;
 
     fn commands(bodies: Vec<EventBody>, is_complete: bool) -> Vec<CommandBody> {
-        let entry = |(body, seq)| LostEntry { seq: Seq(seq), tenant: "acme".parse().unwrap(), subject: subject_of(&body).unwrap(), body };
+        let entry = |(body, seq)| LostEntry {
+            seq: Seq(seq),
+            tenant: "acme".parse().unwrap(),
+            subject: subject_of(&body).unwrap(),
+            body,
+        };
         let entries: Vec<_> = bodies.into_iter().zip(10..).map(entry).collect();
-        let restore = Restore { size: TreeSize(10), now: Time(100), is_complete };
+        let restore = Restore { size: TreeSize(10), now: Time(100), is_complete, skip: &[] };
         plan(&entries, &restore).into_iter().filter_map(|(_, command)| command).collect()
     }
 
@@ -145,19 +189,23 @@ mod tests {
 
     #[test]
     fn a_past_expiry_revokes_and_a_reused_position_is_not_erased() {
-        let expiry = |at| CredentialExpirySet { expires: Time(at), name: "a".into(), token_hash: Hash::default() }.into();
+        let expiry =
+            |at| CredentialExpirySet { expires: Time(at), name: "a".into(), token_hash: Hash::default() }.into();
         let erased = |seq| PayloadErased { commitment: Hash::default(), entry: Seq(seq) }.into();
         let bodies = vec![expiry(101), expiry(100), erased(9), erased(10)];
         assert_eq!(names(bodies), ["expire-credential", "revoke-credential", "erase-payload"]);
     }
 
     #[test]
-    fn an_open_hold_covers_reused_positions_and_a_gap_keeps_it() {
+    fn an_open_hold_covers_reused_positions_and_is_released_only_for_an_erasure() {
         let placed = HoldPlaced { from: Seq(15), name: "case".into(), through: None }.into();
-        let bodies = vec![placed, HoldReleased { name: "case".into() }.into()];
-        assert_eq!(names(bodies.clone()), ["place-hold", "release-hold"]);
+        let erased = PayloadErased { commitment: Hash::default(), entry: Seq(1) }.into();
+        let bodies = vec![placed, HoldReleased { name: "case".into() }.into(), erased];
+        assert_eq!(names(bodies.clone()), ["place-hold", "release-hold", "erase-payload"]);
+        assert_eq!(commands(bodies.clone(), false).len(), 2, "a gap keeps the hold");
         let (tenant, name) = ("acme".parse().unwrap(), "case".into());
-        let hold = RetentionCommand::PlaceHold { tenant, name, from: Seq(10), through: None, justification: Vec::new() };
-        assert_eq!(commands(bodies, false), [hold.into()]);
+        let hold =
+            RetentionCommand::PlaceHold { tenant, name, from: Seq(10), through: None, justification: Vec::new() };
+        assert_eq!(commands(bodies[..2].to_vec(), true), [hold.into()]);
     }
 }

@@ -50,25 +50,28 @@ pub(super) struct Recording<'a> {
 }
 
 impl<'a> Recording<'a> {
-    pub fn new(store: &'a Store, lineage: &'a Lineage, lost: &'a LostEntries) -> Self {
+    /// The entries at the positions in `skip` are left to the operator.
+    pub fn new(store: &'a Store, lineage: &'a Lineage, lost: &'a LostEntries, skip: &[RangeInclusive<u64>]) -> Self {
         let now = SystemClock.now().max(last_time(store));
         let is_supported = admits(store.view().as_ref(), &loss(TenantId::system(), lineage, now)).is_ok();
-        let steps = reapply::plan(&lost.entries, &Restore { size: lineage.size, now, is_complete: lost.gaps.is_empty() });
+        let steps =
+            reapply::plan(&lost.entries, &Restore { size: lineage.size, now, is_complete: lost.gaps.is_empty(), skip });
         let steps = steps.into_iter().map(|(entry, command)| (entry, command.filter(|_| is_supported))).collect();
         Recording { store, lineage, now, is_supported, lost, steps }
     }
 
-    /// Leaves the entries at these positions to the operator. A range without effect is an error, since a typo could repeat an erasure.
-    pub fn skip(mut self, ranges: &[RangeInclusive<u64>]) -> io::Result<Self> {
-        let repeats = |range: &RangeInclusive<u64>| self.steps.iter().any(|(entry, command)| command.is_some() && range.contains(&entry.seq.0));
+    /// Rejects a range that would skip nothing, since a typo could repeat an erasure.
+    pub fn check_skips(&self, ranges: &[RangeInclusive<u64>]) -> io::Result<()> {
+        let repeats = |range: &RangeInclusive<u64>| {
+            self.steps.iter().any(|(entry, command)| command.is_some() && range.contains(&entry.seq.0))
+        };
         if let Some(range) = ranges.iter().find(|range| !repeats(range)) {
             let (first, last) = (range.start(), range.end());
-            return Err(io::Error::other(format!("--skip-entries: no entry from {first} to {last} would be applied again")));
+            return Err(io::Error::other(format!(
+                "--skip-entries: no entry from {first} to {last} would be applied again"
+            )));
         }
-        for (entry, command) in &mut self.steps {
-            command.take_if(|_| ranges.iter().any(|range| range.contains(&entry.seq.0)));
-        }
-        Ok(self)
+        Ok(())
     }
 
     /// What will become of each lost entry.
@@ -84,14 +87,18 @@ impl<'a> Recording<'a> {
     /// A crash leaves some of them. The next attempt submits the restrictions again, and the kernel refuses those that are in force.
     pub fn write(&self, is_lossy: bool) -> io::Result<Vec<String>> {
         let Recording { store, lineage, .. } = *self;
-        let restore = CommandBody::Control(Box::new(ControlCommand::RecordRestore { lineage: lineage.number, root: lineage.root }));
+        let restore = CommandBody::Control(Box::new(ControlCommand::RecordRestore {
+            lineage: lineage.number,
+            root: lineage.root,
+        }));
         if admits(store.view().as_ref(), &restore).is_err() {
             eprintln!("{NOT_VOIDED}");
         } else if !has_begun(store, lineage) && self.apply(vec![restore])? != [None] {
             return Err(io::Error::other("the kernel refused the entry that voids outstanding decisions"));
         }
         let mut lines = if is_lossy && self.is_supported { self.write_loss()? } else { Vec::new() };
-        let mut answers = self.apply(self.steps.iter().filter_map(|(_, command)| command.clone()).collect())?.into_iter();
+        let mut answers =
+            self.apply(self.steps.iter().filter_map(|(_, command)| command.clone()).collect())?.into_iter();
         for (entry, command) in &self.steps {
             lines.push(match command.as_ref().and_then(|_| answers.next()) {
                 None => format!("{LEFT}: {entry}"),
@@ -126,7 +133,9 @@ impl<'a> Recording<'a> {
             }
         }
         let refusals = self.apply(tenants.iter().map(|tenant| loss(tenant.clone(), lineage, since)).collect())?;
-        let line = |(tenant, refusal): (TenantId, Option<Refusal>)| Some(format!("the loss is NOT recorded for tenant {tenant}: {}", refusal?));
+        let line = |(tenant, refusal): (TenantId, Option<Refusal>)| {
+            Some(format!("the loss is NOT recorded for tenant {tenant}: {}", refusal?))
+        };
         Ok(tenants.into_iter().zip(refusals).filter_map(line).collect())
     }
 
@@ -143,7 +152,8 @@ impl<'a> Recording<'a> {
             let last = last_applied(&self.store.view().db).map_err(io::Error::other)?;
             let last = last.ok_or_else(|| io::Error::other("the data directory contains no ledger"))?;
             let batch = CommandBatch::from(Batch { commands: bodies.iter().map(command).collect() }.encode());
-            let entry = Entry { log_id: LogId::new(last.leader_id, last.index + 1), payload: EntryPayload::Normal(batch) };
+            let entry =
+                Entry { log_id: LogId::new(last.leader_id, last.index + 1), payload: EntryPayload::Normal(batch) };
             let BatchAnswer::Applied(applied) = self.store.apply_or_stop(entry)? else {
                 return Err(io::Error::other("the store did not apply the restore's entries"));
             };
@@ -163,7 +173,8 @@ fn loss(tenant: TenantId, lineage: &Lineage, since: Time) -> CommandBody {
 /// Whether the restriction is in force already, or its target was lost too.
 const fn is_unneeded(refusal: &Refusal) -> bool {
     use Refusal::{
-        CredentialRevoked, CredentialUnknown, HoldUnknown, IssuerUnknown, PrincipalDisabled, PrincipalExists, TenantOffboarded, TenantUnknown, Unchanged,
+        CredentialRevoked, CredentialUnknown, HoldUnknown, IssuerUnknown, PrincipalDisabled, PrincipalExists,
+        TenantOffboarded, TenantUnknown, Unchanged,
     };
     matches!(refusal, Unchanged | CredentialRevoked | PrincipalDisabled | PrincipalExists | TenantOffboarded)
         || matches!(refusal, CredentialUnknown | HoldUnknown | IssuerUnknown | TenantUnknown)

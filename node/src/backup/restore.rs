@@ -27,7 +27,7 @@ use crate::config::key_files;
 use crate::config::storage_key::StorageKey;
 use crate::consensus;
 use crate::membership::own_member;
-use crate::seal::compare::{Finding, compare};
+use crate::seal::compare::{Finding, compare, contradiction};
 use crate::store::Store;
 use crate::store::anchor::{AnchorTarget, archive_of, signed};
 use crate::store::fence::Fence;
@@ -101,7 +101,14 @@ pub(super) async fn check_archive(
     store: &Store,
 ) -> Result<(Option<Lost>, String), RestoreError> {
     let floor = store.floor().0;
-    Ok(match compare(archive, store).await {
+    let mut finding = compare(archive, store).await;
+    if matches!(finding, Ok(Finding::Lacks(_))) && (floor == 0 || config.history.allow_lost) {
+        // Later spans may be intact.
+        if let later @ Finding::Later { .. } = contradiction(archive, store).await.map_err(not_compared)? {
+            finding = Ok(later);
+        }
+    }
+    Ok(match finding {
         Ok(Finding::Later { archived, root, own }) => (
             Some(Lost { size: archived, root }),
             format!(
@@ -180,9 +187,6 @@ pub async fn restore_before(
     let is_this = |it: &Lineage| it.was_begun_by(identity.id) && (it.size, it.root) == (progress.size, progress.root);
     let published = notes.first().is_some_and(|note| is_this(&note.lineage)).then(|| notes.remove(0).lineage);
     let (lost, anchors) = check_archive(config, &archive_of(&anchor, &notes), &store).await?;
-    if is_lossy && stop != Stop::default() && lost.is_none() {
-        return Err(undeclared_loss(&store));
-    }
     // A lineage that declares no loss cannot continue an archive that has grown since.
     let published = published.filter(|lineage| lineage.lost.is_some() || lost.is_none());
     let lineage = published.unwrap_or(Lineage {
@@ -194,7 +198,10 @@ pub async fn restore_before(
         founders: vec![founder],
     });
     let lost = super::lost::read(&anchor, &notes, &store, &lineage).await?;
-    warnings.extend(Recording::new(&store, &lineage, &lost).preview());
+    if is_lossy && stop != Stop::default() && !lost.exist {
+        return Err(undeclared_loss(&store));
+    }
+    warnings.extend(Recording::new(&store, &lineage, &lost, &[]).preview());
     files::write_durably(&data_dir.join(UNFINISHED), if is_lossy { LOSSY } else { b"" }, 0o600).map_err(failed)?;
     let identity = identity.public_json(&own.name, &own.client_address, &own.peer_address);
     write(out, KEYS_FILE, &signing_request::keys(&store, &identity)?)?;
@@ -282,8 +289,12 @@ fn kept_or_new_identity(data_dir: &Path) -> Result<NodeIdentity, IdentityError> 
 async fn free_number(anchor: &AnchorTarget, notes: &[LineageNote]) -> Result<u32, RestoreError> {
     let newest = notes.first().map_or(0, |note| note.lineage.number);
     let taken = anchor.lineages().await.map_err(failed)?;
-    let free = (newest..u32::MAX).skip(1).find(|number| !taken.contains_key(number));
-    free.ok_or_else(|| failed("the archive has reached its maximum number of lineages"))
+    for number in (newest..u32::MAX).skip(1).filter(|number| !taken.contains_key(number)) {
+        if anchor.of_lineage(number).shared_object().await.map_err(failed)?.is_none() {
+            return Ok(number);
+        }
+    }
+    Err(failed("the archive has reached its maximum number of lineages"))
 }
 
 /// Marks the directory as incomplete and removes what an earlier attempt has left, except the identity. A directory that a node works with is left alone.

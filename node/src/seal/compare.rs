@@ -146,6 +146,9 @@ pub async fn contradiction(target: &AnchorTarget, store: &Store) -> Result<Findi
         match against(store, &checkpoint)? {
             Finding::Later { own, .. } => {
                 let mut newest = checkpoint;
+                if co_signed(target, store, &mut keyring, *spans.last().unwrap_or(span)).await?.is_none() {
+                    learn_from(target, store, &mut keyring, &spans).await?;
+                }
                 for span in spans.iter().rev().take(NEWEST_TRIED) {
                     let found = co_signed(target, store, &mut keyring, *span).await?;
                     newest = found.filter(|found| found.size > newest.size).unwrap_or(newest);
@@ -186,15 +189,27 @@ pub(crate) async fn co_signed(
     if let Some(checkpoint) = verified(&bytes, keyring) {
         return Ok(Some(checkpoint));
     }
-    let system = opaque_id(store, &TenantId::system()).map_err(CompareError::Keys)?;
-    let entries = target.bundle(span, system, KEYS_BYTES_MAX).await?;
     let mut learned = keyring.clone();
-    learn_keys(&mut learned, &entries.unwrap_or_default());
+    learn_from(target, store, &mut learned, &[span]).await?;
     let found = verified(&bytes, &learned);
     if found.is_some() {
         *keyring = learned;
     }
     Ok(found)
+}
+
+/// Adds the key changes that these spans record. A key can be endorsed before or after the span that it first signs.
+pub(crate) async fn learn_from(
+    target: &AnchorTarget,
+    store: &Store,
+    keyring: &mut Keyring,
+    spans: &[SpanFolder],
+) -> Result<(), CompareError> {
+    let system = opaque_id(store, &TenantId::system()).map_err(CompareError::Keys)?;
+    for span in spans {
+        learn_keys(keyring, &target.bundle(*span, system, KEYS_BYTES_MAX).await?.unwrap_or_default());
+    }
+    Ok(())
 }
 
 fn verified(note: &[u8], keyring: &Keyring) -> Option<Checkpoint> {

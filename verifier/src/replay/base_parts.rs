@@ -89,7 +89,10 @@ impl<'a> BaseParts<'a> {
 
 /// `None` unless the path is a regular file.
 fn read_file<T>(path: &Path, read: impl FnOnce(&Path) -> io::Result<T>) -> Result<Option<T>, UnusableBase> {
-    is_file(path).then(|| read(path)).transpose().map_err(|error| damaged(format!("cannot read {}: {error}", path.display())))
+    is_file(path)
+        .then(|| read(path))
+        .transpose()
+        .map_err(|error| damaged(format!("cannot read {}: {error}", path.display())))
 }
 
 fn damaged(cause: impl std::fmt::Display) -> UnusableBase {

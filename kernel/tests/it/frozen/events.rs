@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use assent_kernel::command::{KillTarget, Role, TenantSettings, WriteOnce};
 use assent_kernel::event::{
-    BundleActivated, BundleOffered, CredentialRegistered, CredentialRevoked, EventBody, ExpirySwept, KernelActivated,
-    EntriesLost, KillSwitchSet, LedgerRestored, NamedTenant, OperatorRecovered, PayloadErased, PayloadsRead, PrincipalDisabled,
-    PrincipalEnabled, PrincipalRegistered, RetentionSet, RuntimeRulesSet, StorageChecked, TenantConfigured,
-    TenantCreated, TenantDisabled,
+    BundleActivated, BundleOffered, CredentialRegistered, CredentialRevoked, EntriesLost, EventBody, ExpirySwept,
+    KernelActivated, KillSwitchSet, LedgerRestored, NamedTenant, OperatorRecovered, PayloadErased, PayloadsRead,
+    PrincipalDisabled, PrincipalEnabled, PrincipalRegistered, RetentionSet, RuntimeRulesSet, StorageChecked,
+    TenantConfigured, TenantCreated, TenantDisabled,
 };
 use assent_ledger::ids::{NodeId, Seq, Time, TreeSize};
 use assent_ledger::json::Value;

@@ -15,7 +15,7 @@ use crate::api::errors;
 use crate::api::payloads::{reads_all, tenant_of};
 use crate::consensus::outcome::ApiError;
 use crate::node::Node;
-use crate::store::anchor::{AnchorError, AnchorTarget};
+use crate::store::anchor::AnchorTarget;
 use crate::store::seals::SealRow;
 use crate::store::span::opaque_id;
 
@@ -62,8 +62,7 @@ pub async fn page(node: &Node, request: &v1::LinksRequest, caller: &Caller) -> R
     if request.after_size == 0 {
         // The first note is not signed, and tells a verifier nothing.
         all.extend(archive.lineages().await.map_err(unusable)?.split_off(&1).into_values().map(|note| (note, None)));
-        let shared = async { Ok(archive.storage().await?.find(&archive.shared_path()).await?) };
-        all.extend(shared.await.map_err(|error: AnchorError| unusable(error))?.map(|list| (list, None)));
+        all.extend(archive.shared_object().await.map_err(unusable)?.map(|list| (list, None)));
     }
     for piece in all {
         answer.links.push(link(s3, piece).await?);

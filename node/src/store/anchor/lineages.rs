@@ -63,7 +63,10 @@ impl AnchorTarget {
 /// The archive in use after these lineages, which are ordered newest first. A lineage that lost anchored entries starts a new archive.
 pub fn archive_of(anchor: &AnchorTarget, notes: &[LineageNote]) -> AnchorTarget {
     let begun = notes.iter().find(|note| note.lineage.lost.is_some());
-    begun.map_or_else(|| anchor.clone(), |note| anchor.of_lineage(note.lineage.number))
+    begun.map_or_else(
+        || anchor.clone(),
+        |note| AnchorTarget { shared_max: note.lineage.size, ..anchor.of_lineage(note.lineage.number) },
+    )
 }
 
 /// The lineages that the root key has signed, the newest first. Whatever else lies there hides nothing, though its number may be higher.

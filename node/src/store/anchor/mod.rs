@@ -70,6 +70,8 @@ pub struct AnchorTarget {
     ledger: String,
     /// The lineage that started this archive; 0 for the ledger's first.
     lineage: u32,
+    /// The size up to which it may share spans with earlier archives.
+    shared_max: TreeSize,
     shared: Arc<OnceCell<SharedSpans>>,
     storage: Arc<OnceCell<Storage>>,
     puts_only_if_absent: Arc<OnceCell<bool>>,
@@ -120,7 +122,16 @@ impl AnchorTarget {
     pub fn new(settings: &Anchor, origin: &Origin) -> Self {
         let (location, locks, ledger) = (settings.location(), settings.lock.clone(), ledger_prefix(origin));
         let (shared, storage, puts_only_if_absent) = Default::default();
-        AnchorTarget { location, locks, ledger, lineage: 0, shared, storage, puts_only_if_absent }
+        AnchorTarget {
+            location,
+            locks,
+            ledger,
+            lineage: 0,
+            shared_max: TreeSize(u64::MAX),
+            shared,
+            storage,
+            puts_only_if_absent,
+        }
     }
 
     /// A local directory; it is created with the first use if it is missing.

@@ -6,7 +6,7 @@ use assent_ledger::archive::SharedSpans;
 use assent_ledger::ids::TreeSize;
 use assent_ledger::limits::LINEAGE_BYTES_MAX;
 use assent_ledger::lineage::archive_folder;
-use assent_storage::{StorageError, StoredObject};
+use assent_storage::StoredObject;
 use futures::TryStreamExt;
 
 use super::{AnchorError, AnchorTarget, below};
@@ -18,8 +18,12 @@ impl AnchorTarget {
         self.write(&self.shared_path(), shared.to_string().into(), self.shared_lock(&[], assent_storage::now())).await
     }
 
-    /// The path of that reference.
-    pub(crate) fn shared_path(&self) -> String {
+    /// That reference, if it exists.
+    pub(crate) async fn shared_object(&self) -> Result<Option<StoredObject>, AnchorError> {
+        Ok(self.storage().await?.find(&self.shared_path()).await?)
+    }
+
+    fn shared_path(&self) -> String {
         format!("{}/{}", self.prefix(), SharedSpans::FILE)
     }
 
@@ -48,7 +52,9 @@ impl AnchorTarget {
             let place = format!("{}/{directory}", self.prefix_of(lineage));
             let goes_on = storage.list(&place, &format!("{from:020}")).try_all(|object| {
                 ready(match parse(below(&place, &object)) {
-                    Some((size, name)) if shared.lineage_at(size).unwrap_or(self.lineage) == lineage => visit(name, object),
+                    Some((size, name)) if shared.lineage_at(size).unwrap_or(self.lineage) == lineage => {
+                        visit(name, object)
+                    }
                     _ => true,
                 })
             });
@@ -67,8 +73,8 @@ impl AnchorTarget {
         let read = || async {
             let path = self.shared_path();
             let bytes = if self.lineage == 0 { None } else { self.read(&path, LINEAGE_BYTES_MAX).await? };
-            let shared = bytes.map_or(Some(SharedSpans::default()), |bytes| SharedSpans::parse(&bytes));
-            shared.ok_or_else(|| AnchorError::from(StorageError::Failed(format!("{path} is malformed"))))
+            // A foreign object must not keep a ledger from an archive that has its own copies.
+            Ok(bytes.and_then(|bytes| SharedSpans::parse(&bytes, self.shared_max)).unwrap_or_default())
         };
         self.shared.get_or_try_init(read).await
     }

@@ -63,7 +63,8 @@ fn sign_keys(path: &Path, others: &[PathBuf], lineage: &Lineage, root: &RootKey)
     for file in others {
         let identity = NodeIdentity::read(file)?;
         if changes.retire.iter().any(|key| key.node == identity.node.to_string()) {
-            let text = format!("{} is the identity of a lost node; create a new one with `assentd init`", file.display());
+            let text =
+                format!("{} is the identity of a lost node; create a new one with `assentd init`", file.display());
             return Err(CliError::Usage(text));
         }
         if nodes.iter().all(|known| known.node != identity.node) {
