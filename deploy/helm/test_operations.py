@@ -59,7 +59,7 @@ class Restore(unittest.TestCase):
         values = merged(merged(ALL, RESTORE), {"restore": {"otherNodes": [1], "fromClaim": "data-fleet-2"}})
         one(render(values), "PersistentVolumeClaim", "data-fleet-1")
         job = pod(values, "Job", "fleet-1-identity")
-        self.assertEqual(job["containers"][0]["args"], ["init", "--config=/etc/assent/assentd.toml"])
+        self.assertEqual(job["containers"][0]["args"], ["init", "--config=/etc/assent/assentd.toml", "--reuse"])
         self.assertIn("data-fleet-1", str(job["volumes"]))
         self.assertNotIn("data-fleet-2", str(job["volumes"]))
         second = merged(values, {"restore": {"lineage": SIGNED, "skipEntries": "5,7-9"}})

@@ -381,12 +381,13 @@ class Archive:
 def find_spans(folder: Path, origin: str | None) -> list[Path]:
     """The span directories of one ledger."""
     prefix = re.sub(r"[^A-Za-z0-9_.-]", "_", origin or "")
-    for pattern in (f"{prefix if prefix.strip('.') else '*'}/spans*/*-*", "from-*/spans*/*-*", "spans*/*-*"):
-        if places := [path for path in folder.glob(pattern) if re.fullmatch(r"\d{20}-\d{20}", path.name)]:
+    for level in (f"{prefix if prefix.strip('.') else '*'}/", "from-*/", ""):
+        places = [path for path in folder.glob(f"{level}spans*/*-*") if re.fullmatch(r"\d{20}-\d{20}", path.name)]
+        if archives := {path.parent.parent for path in places} | {path.parent for path in folder.glob(f"{level}shared")}:
             break
-    if len(names := sorted({path.parent.parent.name for path in places})) > 1:
+    if len(names := sorted(archive.name for archive in archives)) > 1:
         raise SeveralArchives(f"{folder} has several archives ({', '.join(names)}); give --origin, or one of these directories")
-    return shared_spans(places[0].parent.parent) + places if places else []
+    return shared_spans(archives.pop()) + places if archives else []
 
 
 def shared_spans(archive: Path) -> list[Path]:

@@ -10,7 +10,7 @@ use std::time::Duration;
 use assent_ledger::ids::{Seq, Time};
 use assent_node::backup;
 use assent_node::config::Config;
-use assent_node::config::identity::NodeIdentity;
+use assent_node::config::identity::{IdentityError, NodeIdentity};
 use assent_node::host::{dev, serve};
 use assent_node::support::runtime;
 use clap::{Args, Parser, Subcommand, ValueEnum};
@@ -72,6 +72,9 @@ enum Command {
         /// Also write the public part to this file.
         #[arg(short, long)]
         out: Option<PathBuf>,
+        /// Print the existing identity of a node that has never started, instead of failing.
+        #[arg(long)]
+        reuse: bool,
     },
     /// Recover a ledger after the loss of a majority of its nodes, from a backup or a surviving node's data directory.
     Restore(RestoreArgs),
@@ -205,7 +208,7 @@ fn run(cli: Cli) -> Result<(), String> {
             let config = Config::load(&config).map_err(|e| e.to_string())?;
             block_on(serve::run(config))
         }
-        Some(Command::Init { config, out }) => init(&config, out.as_deref()),
+        Some(Command::Init { config, out, reuse }) => init(&config, out.as_deref(), reuse),
         Some(Command::Restore(args)) => block_on(restore(&args)),
         Some(Command::Rehearse(args)) => rehearse(&args),
         Some(Command::Config { command: ConfigCommand::Check { config } }) => check(&config),
@@ -315,7 +318,7 @@ async fn report_rehearsal(args: &RehearseArgs, config: &Config, scratch: &Path) 
     Ok(())
 }
 
-fn init(config: &Path, out: Option<&Path>) -> Result<(), String> {
+fn init(config: &Path, out: Option<&Path>, reuse: bool) -> Result<(), String> {
     let config = Config::load(config).map_err(|e| e.to_string())?;
     if let Some(out) = out.filter(|out| assent_node::support::files::is_key_file(out)) {
         return Err(format!(
@@ -323,7 +326,13 @@ fn init(config: &Path, out: Option<&Path>) -> Result<(), String> {
             out.display()
         ));
     }
-    let identity = NodeIdentity::create(&config.data_dir).map_err(|e| e.to_string())?;
+    let identity = match NodeIdentity::create(&config.data_dir) {
+        Err(IdentityError::Exists(_)) if reuse && !config.data_dir.join("raft").exists() => {
+            NodeIdentity::load(&config.data_dir)
+        }
+        created => created,
+    };
+    let identity = identity.map_err(|e| e.to_string())?;
     let document = identity.public_json(&config.name, config.client_address(), config.peer_address());
     if let Some(out) = out {
         assent_node::support::files::write_durably(out, document.as_bytes(), 0o644)

@@ -10,7 +10,7 @@ use assent_testkit::forge;
 use super::recovery::{ENDORSE, assent, done, restore};
 
 /// Decides a call and waits until it is anchored; returns its time.
-async fn anchored_call(real: &mut RealCluster) -> String {
+pub(super) async fn anchored_call(real: &mut RealCluster) -> String {
     let seq = real.agent(TENANT).evaluate(allowed_call(1), Deadline::after(CALL_MAX)).await.unwrap().response.seq;
     real.cluster.wait_anchored(seq + 1).await.unwrap();
     let shown: serde_json::Value =

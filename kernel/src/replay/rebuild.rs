@@ -330,9 +330,10 @@ fn caller(recorded: &Recorded, attested: bool, state: &impl StateRead) -> Caller
     let found = [entry.tenant.clone(), TenantId::system()]
         .into_iter()
         .find_map(|tenant| Some((role_of(state, &tenant, &credential)?, tenant)));
-    // Only a revocation's decision reads the restore's role, and a tenant's credential may have the same name.
-    let is_revocation = matches!(recorded.body, Some(EventBody::CredentialRevoked(_)));
-    if is_revocation && credential == Caller::RESTORE && !matches!(found, Some((Role::Operator, _))) {
+    // Only a revocation or expiry reads the restore's role, and a tenant's credential may have the same name.
+    let ends_credential =
+        matches!(recorded.body, Some(EventBody::CredentialRevoked(_) | EventBody::CredentialExpirySet(_)));
+    if ends_credential && credential == Caller::RESTORE && !matches!(found, Some((Role::Operator, _))) {
         return Caller::restore();
     }
     let (role, tenant) = match found {

@@ -24,8 +24,8 @@ use crate::support::files;
 
 /// The file in the data directory that keeps [`Finished::report`] for a repeated command.
 const REPORT: &str = "restore-report";
-/// The mark of an unfinished directory once entries were skipped, so that a retry cannot forget them.
-const SKIPPING: &[u8] = b"skipping\n";
+/// Precedes the skipped positions in an unfinished directory's mark, so that a retry cannot change them.
+const SKIPPING: &str = "skipping ";
 
 /// A completed restore.
 #[derive(Debug)]
@@ -76,14 +76,19 @@ pub async fn finish_restore(
     let anchor = reachable_anchor(config).await?;
     let mut before = signed(&anchor, &ledger).await.map_err(failed)?;
     before.retain(|note| note.lineage.number < lineage.number);
+    let flag: Vec<_> = skip.iter().map(|range| format!("{}-{}", range.start(), range.end())).collect();
+    let (flag, earlier) = (flag.join(","), mark.strip_prefix(SKIPPING.as_bytes()).map(String::from_utf8_lossy));
+    if earlier.as_deref().unwrap_or_default() != flag && (earlier.is_some() || has_begun(&store, lineage)) {
+        let earlier = earlier.map_or("no --skip-entries".to_owned(), |flag| format!("--skip-entries {flag}"));
+        return Err(failed(format!("the interrupted attempt had {earlier}; repeat it, or start over with --from")));
+    }
     if !skip.is_empty() {
         // A wrong flag fails before the old nodes are fenced.
         Recording::new(&store, lineage, &lost::read(&anchor, &before, &store, lineage).await?, &[])
             .check_skips(skip)
             .map_err(failed)?;
-        files::write_durably(&data_dir.join(UNFINISHED), SKIPPING, 0o600).map_err(failed)?;
-    } else if mark == SKIPPING {
-        return Err(failed("the interrupted attempt had --skip-entries; give them again, or start over with --from"));
+        files::write_durably(&data_dir.join(UNFINISHED), format!("{SKIPPING}{flag}").as_bytes(), 0o600)
+            .map_err(failed)?;
     }
     publish(config, &anchor, &archive_of(&anchor, &before), &store, &note).await?;
     let lost = lost::read(&anchor, &before, &store, lineage).await?;

@@ -47,6 +47,14 @@ pub(super) async fn read(
         if lineage.size > note.lineage.size && descends_from(store, &note.lineage)? {
             break;
         }
+        let Lineage { number, size, lost, .. } = note.lineage;
+        if lost.is_some() && store.view().progress().unwrap_or_default().anchored > size {
+            return Err(failed(format!(
+                "the source has the entries from seq {size} on that lineage {number} declared lost; restore that lineage's backup, \
+                 or add --accept-loss --before-entry {size}. To discard that lineage instead, stop its nodes and configure a copy of \
+                 the archive without lineage/{number}, from-{number} and later ones"
+            )));
+        }
         archives.push((archive_of(anchor, before), &note.lineage));
         rest = before;
     }
@@ -56,11 +64,12 @@ pub(super) async fn read(
         let Some(lost) = successor.lost.filter(|lost| lost.size > lineage.size) else { continue };
         let mut older = std::mem::take(&mut reader.found.entries);
         reader.archive(&archive, lost.size).await?;
-        if let Some(begun) =
-            begun.replace(successor.size).filter(|begun| *begun < lost.size && reader.found.gaps.is_empty())
-        {
-            // This archive shows which of them the earlier restore repeated. It skipped the others on purpose.
-            older.retain(|entry| entry.seq.0 < begun.0 || !entry.destroys());
+        if let Some(begun) = begun.replace(successor.size).filter(|begun| *begun < lost.size) {
+            // This archive shows which of them the earlier restore repeated.
+            let identity = |entry: &LostEntry| (entry.tenant.clone(), format!("{:?}", entry.body));
+            let repeated: BTreeSet<_> = reader.found.entries.iter().map(identity).collect();
+            older.retain(|entry| entry.seq.0 < begun.0 || !repeated.contains(&identity(entry)));
+            older.iter_mut().for_each(|entry| entry.was_left_out |= entry.seq.0 >= begun.0);
         }
         reader.found.entries.splice(..0, older);
         reader.found.exist = true;
@@ -182,5 +191,11 @@ fn administrative(leaf: &[u8]) -> Result<Option<LostEntry>, RestoreError> {
         body_of(&entry).ok_or_else(|| failed(format!("lost entry {} needs a newer release of assentd", entry.seq)))?;
     let tenant: TenantId = entry.tenant.parse().map_err(failed)?;
     let run = entry.run_id.as_ref().map(|run| format!(" in run {run}")).unwrap_or_default();
-    Ok(subject_of(&body).map(|subject| LostEntry { seq: entry.seq, tenant, subject: subject + &run, body }))
+    Ok(subject_of(&body).map(|subject| LostEntry {
+        seq: entry.seq,
+        tenant,
+        subject: subject + &run,
+        body,
+        was_left_out: false,
+    }))
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::RangeInclusive;
 
-use assent_kernel::command::{CommandBody, ControlCommand};
+use assent_kernel::command::{CommandBody, ControlCommand, RetentionCommand};
 use assent_kernel::event::{EventBody, HoldPlaced, MemoryOp};
 use assent_kernel::verdict::Verdict;
 use assent_ledger::ids::{Seq, TenantId, Time, TreeSize};
@@ -18,11 +18,13 @@ pub(super) struct LostEntry {
     /// What it is about.
     pub subject: String,
     pub body: EventBody,
+    /// An earlier restore lost it too and did not repeat it, perhaps on purpose.
+    pub was_left_out: bool,
 }
 
 impl LostEntry {
     /// Whether it destroys payload keys.
-    pub const fn destroys(&self) -> bool {
+    const fn destroys(&self) -> bool {
         matches!(self.body, EventBody::PayloadErased(_) | EventBody::TenantOffboarded(_))
     }
 }
@@ -31,7 +33,7 @@ impl fmt::Display for LostEntry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let text =
             format!("entry {}, tenant {}: {} {}", self.seq, self.tenant, self.body.kind(), self.subject.escape_debug());
-        f.write_str(text.trim_end())
+        write!(f, "{}{}", text.trim_end(), if self.was_left_out { " (an earlier restore left it out)" } else { "" })
     }
 }
 
@@ -68,6 +70,7 @@ pub(super) fn subject_of(body: &EventBody) -> Option<String> {
         | EventBody::TenantOffboarded(_)
         | EventBody::TenantConfigured(_)
         | EventBody::RetentionConfigured(_)
+        | EventBody::RetentionEnded(_)
         | EventBody::QuotasSet(_)
         | EventBody::SignersChanged(_)
         | EventBody::AgentKeyRegistered(_)
@@ -98,8 +101,10 @@ pub(super) fn plan<'a>(entries: &'a [LostEntry], restore: &Restore<'_>) -> Vec<(
             // A person needs no registration to sign in, but does need one to be disabled.
             EventBody::PrincipalRegistered(it) => disabled.contains(&(&entry.tenant, &it.subject)),
             // An entry that cannot be read may have placed the hold again.
-            EventBody::HoldReleased(_) => restore.is_complete && destroying.contains(&entry.tenant),
-            _ => true,
+            EventBody::HoldReleased(_) => {
+                restore.is_complete && !entry.was_left_out && destroying.contains(&entry.tenant)
+            }
+            _ => !(entry.was_left_out && entry.destroys()),
         };
         match &entry.body {
             EventBody::PrincipalDisabled(it) if is_wanted => disabled.extend([(&entry.tenant, &it.subject)]),
@@ -109,9 +114,25 @@ pub(super) fn plan<'a>(entries: &'a [LostEntry], restore: &Restore<'_>) -> Vec<(
         steps.push((entry, command(entry, restore).filter(|_| is_wanted)));
     }
     steps.reverse();
+    rename_replaced_holds(&mut steps);
     // A disabled tenant refuses some commands, and it may have been enabled for them.
     steps.sort_by_key(|(entry, _)| matches!(entry.body, EventBody::TenantDisabled(_)));
     steps
+}
+
+/// A hold whose release is not repeated keeps its name, so a later hold with that name needs another.
+fn rename_replaced_holds(steps: &mut [(&LostEntry, Option<CommandBody>)]) {
+    let mut kept = BTreeSet::new();
+    for (entry, command) in steps {
+        if let (EventBody::HoldReleased(it), None) = (&entry.body, &command) {
+            kept.insert((entry.tenant.clone(), it.name.clone()));
+        } else if let Some(CommandBody::Retention(command)) = command
+            && let RetentionCommand::PlaceHold { tenant, name, .. } = &mut **command
+            && kept.contains(&(tenant.clone(), name.clone()))
+        {
+            *name = format!("{name:.40}-{}", entry.seq);
+        }
+    }
 }
 
 fn command(entry: &LostEntry, restore: &Restore<'_>) -> Option<CommandBody> {
@@ -156,7 +177,6 @@ fn command(entry: &LostEntry, restore: &Restore<'_>) -> Option<CommandBody> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use assent_kernel::command::RetentionCommand;
     use assent_kernel::event::{
         CredentialExpirySet, HoldReleased, PayloadErased, PrincipalDisabled, PrincipalRegistered, TenantDisabled,
     };
@@ -168,6 +188,7 @@ mod tests {
             tenant: "acme".parse().unwrap(),
             subject: subject_of(&body).unwrap(),
             body,
+            was_left_out: false,
         };
         let entries: Vec<_> = bodies.into_iter().zip(10..).map(entry).collect();
         let restore = Restore { size: TreeSize(10), now: Time(100), is_complete, skip: &[] };
@@ -207,5 +228,13 @@ mod tests {
         let hold =
             RetentionCommand::PlaceHold { tenant, name, from: Seq(10), through: None, justification: Vec::new() };
         assert_eq!(commands(bodies[..2].to_vec(), true), [hold.into()]);
+    }
+
+    #[test]
+    fn a_replaced_hold_stays_beside_its_successor() {
+        let placed = HoldPlaced { from: Seq(0), name: "case".into(), through: None }.into();
+        let (tenant, name) = ("acme".parse().unwrap(), "case-11".into());
+        let hold = RetentionCommand::PlaceHold { tenant, name, from: Seq(0), through: None, justification: Vec::new() };
+        assert_eq!(commands(vec![HoldReleased { name: "case".into() }.into(), placed], true), [hold.into()]);
     }
 }

@@ -11,6 +11,7 @@ async fn lose(real: &mut RealCluster, commands: &[&str]) -> u64 {
     }
     let (size, _) = shipped(real, 0).await;
     real.cluster.wait_anchored(size).await.unwrap();
+    shipped(real, 0).await;
     real.cluster.stop_all().await.unwrap();
     fs::rename(real.dir().join("backup"), real.dir().join("older")).unwrap();
     first
@@ -46,7 +47,7 @@ async fn count(real: &RealCluster, tenant: &str, kind: &str) -> usize {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn restrictions_survive_two_restores_of_one_backup_and_grants_are_listed() {
+async fn restrictions_survive_repeated_restores_of_one_backup_and_grants_are_listed() {
     let mut real = create("reapplied", 1, &[]).await;
     for tenant in ["one", "gone", "mistake"] {
         done(assent(&real, &format!("tenant create {tenant}")).await);
@@ -77,7 +78,8 @@ async fn restrictions_survive_two_restores_of_one_backup_and_grants_are_listed()
     assert!(line(&report, "tenant mistake").starts_with("NOT applied again"), "{report}");
     assert!(done(restore(&real, &second_step).await).contains(line(&report, "leaked")));
     // A crash just before the end of the second step leaves this mark.
-    fs::write(real.dir().join("n1/data/restoring"), "lossy\n").unwrap();
+    fs::write(real.dir().join("n1/data/restoring"), format!("skipping {mistake}-{mistake}")).unwrap();
+    refused(&restore(&real, "--lineage signed").await, "the interrupted attempt had --skip-entries");
     done(restore(&real, &second_step).await);
 
     serve(&mut real).await;
@@ -96,6 +98,11 @@ async fn restrictions_survive_two_restores_of_one_backup_and_grants_are_listed()
     real.cluster.stop_all().await.unwrap();
     let verified = done(run(&real, Program::AssentVerify, "worm --root-key keys/root.pub").await);
     assert!(verified.contains("lineage 1 continues from here"), "{verified}");
+
+    let planned = prepare(&real, first, "third").await;
+    assert!(line(&planned, "tenant mistake").contains("will NOT be applied again"), "{planned}");
+    assert!(line(&planned, "tenant gone").contains("will be applied again"), "{planned}");
+    refused(&restore(&real, "--from older").await, "that lineage 1 declared lost");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -116,4 +123,41 @@ async fn an_altered_entry_is_reported_and_not_applied() {
     let report = done(restore(&real, "--lineage signed").await);
     assert!(line(&report, "genuine").starts_with("applied again") && !report.contains("xltered"), "{report}");
     assert!(line(&report, "damaged").starts_with("NOT applied again: 1 of the entries"), "{report}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_report_names_a_loss_that_was_never_anchored() {
+    let mut real = create("unanchored", 1, &[]).await;
+    done(assent(&real, &format!("credential issue --tenant {TENANT} --name own --role auditor --out own")).await);
+    let (size, _) = shipped(&real, 0).await;
+    real.cluster.wait_anchored(size).await.unwrap();
+    let (archive, unmounted) = (real.dir().join("worm"), real.dir().join("unmounted"));
+    fs::rename(&archive, &unmounted).unwrap();
+    fs::write(&archive, "").unwrap();
+    let [_, (_, gap), _] = [shipped(&real, 0).await, shipped(&real, 0).await, shipped(&real, 0).await];
+    real.cluster.kill(0).unwrap();
+    fs::remove_file(gap).unwrap();
+    fs::remove_file(&archive).unwrap();
+    fs::rename(unmounted, archive).unwrap();
+
+    fs::remove_dir_all(real.dir().join("n1/data")).unwrap();
+    let printed = done(restore(&real, "--from backup --accept-loss").await);
+    assert!(printed.contains("the archive matches the ledger"), "{printed}");
+    done(assent(&real, "keys lineage --root keys/root.key --out signed restored/lineage").await);
+    done(restore(&real, "--lineage signed").await);
+    serve(&mut real).await;
+    let end = crate::lost_entries::anchored_call(&mut real).await;
+    done(assent(&real, &format!("--token-file own report --tenant {TENANT} --until {end} report")).await);
+    let verified = done(run(&real, Program::AssentVerify, "report report --root-key keys/root.pub").await);
+    assert!(verified.contains("NOT COMPLETE") && verified.contains("lineage 1 lost entries"), "{verified}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_an_unused_identity_is_reused() {
+    let mut real = create("reused", 1, &[]).await;
+    real.cluster.stop_all().await.unwrap();
+    let init = || run(&real, Program::Assentd, "init --config n1/assentd.toml --reuse");
+    refused(&init().await, "already");
+    fs::remove_dir_all(real.dir().join("n1/data")).unwrap();
+    assert_eq!(done(init().await), done(init().await));
 }

@@ -80,7 +80,9 @@ spec:
             {{- with $restore.skipEntries }}
             - {{ printf "--skip-entries=%s" . | quote }}
             {{- end }}
-            {{- else if not $isOther }}
+            {{- else if $isOther }}
+            - --reuse
+            {{- else }}
             - {{ empty $restore.fromClaim | ternary (.Values.backup.url | default "/backups") "/restore/ledger" | printf "--from=%s" | quote }}
             - --out=/data/restored
             - --print-lineage

@@ -14,6 +14,8 @@ use super::{AnchorError, AnchorTarget, below};
 impl AnchorTarget {
     /// Begins this archive with a reference to the spans, bases and attestations of `before` up to a size. It is one idempotent write.
     pub async fn begin_with(&self, before: &AnchorTarget, until: TreeSize) -> Result<(), AnchorError> {
+        // It checks the clock that the lock date comes from.
+        self.policy().await?;
         let shared = before.shared().await?.continued(before.lineage, until);
         self.write(&self.shared_path(), shared.to_string().into(), self.shared_lock(&[], assent_storage::now())).await
     }

@@ -70,7 +70,8 @@ fn human_terms(terms: &v1::DecisionTerms) -> Vec<(&'static str, String)> {
     };
     let mut pairs = Vec::new();
     if terms.observe {
-        let text = format!("{} is enforced: the policy is only observed", verdict_name(terms.effective()));
+        let link = if terms.effective() == v1::Verdict::Allow { ":" } else { ", although" };
+        let text = format!("{} is enforced{link} the policy is only observed", verdict_name(terms.effective()));
         pairs.push(("effective", text));
     }
     let obligations: Vec<String> = terms.obligations.iter().map(obligation).collect();
