@@ -115,13 +115,7 @@ impl Anchors {
     }
 
     /// Compares all of them with the archive, which has been verified up to `size`; returns the confirmed sizes.
-    pub fn finish(
-        &self,
-        keyring: &Keyring,
-        size: u64,
-        gaps: &[Gap],
-        lineage: Option<&Lineage>,
-    ) -> (Vec<u64>, Vec<Finding>) {
+    pub fn finish(&self, keyring: &Keyring, size: u64, gaps: &[Gap], losses: &[Lineage]) -> (Vec<u64>, Vec<Finding>) {
         let (mut confirmed, mut findings) = (Vec::new(), Vec::new());
         for anchor in &self.list {
             let path = anchor.path.display().to_string();
@@ -143,7 +137,7 @@ impl Anchors {
                 }
                 continue;
             }
-            if let Some(finding) = lineage.filter(|it| it.size.0 <= size).and_then(|it| anchor.inside_loss(it)) {
+            if let Some(finding) = losses.iter().filter(|it| it.size.0 <= size).find_map(|it| anchor.inside_loss(it)) {
                 findings.push(finding.at(path));
                 continue;
             }

@@ -158,7 +158,7 @@ kinds! {
     /// Fewer cosigners than the ledger's quorum.
     QuorumMissing, "quorum-missing", Untrusted, "trust nothing from this position on; the log key may be stolen: ask the nodes for their own checkpoints";
     /// A receipt that does not verify proves nothing.
-    ReceiptUntrusted, "receipt-untrusted", Untrusted, "discard the receipt or find its original; unsigned receipts prove nothing";
+    ReceiptUntrusted, "receipt-untrusted", Untrusted, "find the receipt's original, or an archive that endorses its key; until then it proves nothing";
     /// A receipt of another ledger.
     ReceiptForeign, "receipt-foreign", Untrusted, "verify the receipt against the archive of the ledger that it names";
     /// A known checkpoint that does not verify proves nothing.
@@ -172,7 +172,7 @@ kinds! {
     /// Longer than the ledger's own parameter allows between two seals. Entries are all there: a notice, not a verdict.
     SealIntervalExceeded, "seal-interval-exceeded", Valid, "ask the operator about the outage; the ledger committed to sealing more often, even when idle";
     /// A restore left entries out, and the root key signed that the ledger continues without them.
-    EntriesLost, "entries-lost", Valid, "ask the operator for the incident report; lost entries that were anchored are in the older archive";
+    EntriesLost, "entries-lost", Valid, "ask the operator for the incident report; lost entries that were anchored are in the older archive: verify a copy without the file lineage/<n> and later ones";
     /// A cosigner signed long before or after the seal. The signature counts: a notice, not a verdict.
     CosignedFarOff, "cosigned-far-off", Valid, "ask the operator whether the node's clock was wrong or the quorum was unavailable";
     /// A witness or time authority that the reader named has attested no checkpoint of the archive.

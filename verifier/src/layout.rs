@@ -1,6 +1,6 @@
 //! The archive's directory: which ledgers, spans and objects are there. Lists names and lengths; never follows symbolic links.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -9,7 +9,7 @@ use assent_ledger::archive::{Layout, SharedSpans, SpanFolder, SpanName, SpanObje
 use assent_ledger::ids::{Origin, TreeSize};
 use assent_ledger::keys::PublicKey;
 use assent_ledger::limits::{LINEAGE_BYTES_MAX, NOTE_BYTES_MAX};
-use assent_ledger::lineage::{self, Lineage, LineageNote};
+use assent_ledger::lineage::{self, Lineage};
 
 use crate::VerifyError;
 use crate::packs::Packs;
@@ -23,8 +23,8 @@ pub struct LedgerDir {
     pub prefix: String,
     /// The directory that holds the layouts' folders.
     pub dir: PathBuf,
-    /// The lineage that went on without anchored entries, and began this archive for that.
-    pub lineage: Option<Lineage>,
+    /// The lineages that lost anchored entries, newest first. The newest began this archive.
+    pub losses: Vec<Lineage>,
     /// The part of this archive that is in earlier archives.
     shared: SharedSpans,
 }
@@ -32,7 +32,7 @@ pub struct LedgerDir {
 impl LedgerDir {
     /// A directory that shares nothing.
     pub fn new(prefix: String, dir: PathBuf) -> LedgerDir {
-        LedgerDir { prefix, dir, lineage: None, shared: SharedSpans::default() }
+        LedgerDir { prefix, dir, losses: Vec::new(), shared: SharedSpans::default() }
     }
 
     /// The archive with the span, base and attestations of a checkpoint size.
@@ -56,7 +56,7 @@ impl LedgerDir {
     }
 
     /// An earlier archive, or this one for `None`.
-    fn of_lineage(&self, lineage: Option<u32>) -> LedgerDir {
+    pub fn of_lineage(&self, lineage: Option<u32>) -> LedgerDir {
         let Some(number) = lineage else { return LedgerDir::new(self.prefix.clone(), self.dir.clone()) };
         let (ledger, dir) = (self.prefix.split('/').next().unwrap_or_default(), self.dir.join(".."));
         if number == 0 {
@@ -66,13 +66,14 @@ impl LedgerDir {
         LedgerDir::new(format!("{ledger}/{folder}"), dir.join(folder))
     }
 
-    fn with_shared(self) -> Result<LedgerDir, VerifyError> {
+    /// Reads the list of shared spans.
+    pub fn with_shared(self) -> Result<LedgerDir, VerifyError> {
         let path = self.dir.join(SharedSpans::FILE);
         // The ledger's first archive, which has the lineage notes, shares nothing.
-        if !is_file(&path) || (self.lineage.is_none() && is_dir(&self.dir.join(lineage::NOTES))) {
+        if !is_file(&path) || (self.losses.is_empty() && is_dir(&self.dir.join(lineage::NOTES))) {
             return Ok(self);
         }
-        let size_max = self.lineage.as_ref().map_or(TreeSize(u64::MAX), |lineage| lineage.size);
+        let size_max = self.losses.first().map_or(TreeSize(u64::MAX), |lineage| lineage.size);
         let malformed = || {
             io::Error::other(
                 "the list of shared spans is malformed, exceeds its lineage, or has converted line endings",
@@ -187,7 +188,7 @@ fn has_spans(dir: &Path) -> bool {
 }
 
 /// The archives of later lineages, which remain when all spans of the first have expired.
-fn later_archives(dir: &Path) -> Vec<PathBuf> {
+pub fn later_archives(dir: &Path) -> Vec<PathBuf> {
     subdirectories(dir).unwrap_or_default().into_iter().filter(|dir| has_spans(dir)).collect()
 }
 
@@ -224,23 +225,11 @@ pub fn has_converted_line_endings(ledger: &LedgerDir, shown: &str) -> bool {
     text.is_some_and(|text| text.ends_with("\r\n"))
 }
 
-/// The archive in which the ledger goes on: a lineage that lost anchored entries has begun one beside the older. The root key says so, or anybody
-/// who can write here could hide entries behind an older copy.
+/// The archive in which the ledger continues: each lineage that lost anchored entries has begun one.
 fn newest_archive(ledger: LedgerDir, root_key: &PublicKey) -> LedgerDir {
-    let notes = fs::read_dir(ledger.dir.join(lineage::NOTES)).into_iter().flatten().flatten();
-    let numbers: BTreeSet<u32> = notes.filter_map(|note| note.file_name().to_str()?.parse().ok()).collect();
-    let begun = |number: &u32| {
-        let bytes =
-            read_capped(&ledger.dir.join(lineage::NOTES).join(number.to_string()), LINEAGE_BYTES_MAX).ok()??;
-        let note = LineageNote::parse(&bytes).ok().filter(|note| note.verify(root_key).is_ok())?;
-        let (lineage, folder) = (note.lineage, lineage::archive_folder(*number));
-        let is_this = lineage.number == *number && ledger_prefix(&lineage.origin) == ledger.prefix;
-        (is_this && lineage.lost.is_some()).then(|| LedgerDir {
-            lineage: Some(lineage),
-            ..LedgerDir::new(format!("{}/{folder}", ledger.prefix), ledger.dir.join(&folder))
-        })
-    };
-    numbers.iter().rev().find_map(begun).unwrap_or(ledger)
+    let losses = crate::losses::declared(&ledger, root_key);
+    let Some(folder) = losses.first().map(|newest| lineage::archive_folder(newest.number)) else { return ledger };
+    LedgerDir { losses, ..LedgerDir::new(format!("{}/{folder}", ledger.prefix), ledger.dir.join(&folder)) }
 }
 
 pub fn is_file(path: &Path) -> bool {

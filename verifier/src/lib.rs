@@ -18,6 +18,7 @@ mod gaps;
 mod json;
 mod keys;
 mod layout;
+mod losses;
 mod packs;
 mod payloads;
 mod receipts;

@@ -8,6 +8,7 @@ use assent_ledger::endorse::Keyring;
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, leaf_hash};
 use assent_ledger::ids::Time;
+use assent_ledger::lineage::Lineage;
 use assent_ledger::receipt::{RECEIPT_BYTES_MAX, Receipt, ReceiptError};
 
 use crate::VerifyError;
@@ -102,7 +103,12 @@ impl Receipts {
     }
 
     /// Verifies every signature and says what contradicts the archive.
-    pub fn finish(&self, keyring: &Keyring, end: End<'_>) -> Result<(Checked, Vec<Finding>), VerifyError> {
+    pub fn finish(
+        &self,
+        keyring: &Keyring,
+        end: End<'_>,
+        losses: &[Lineage],
+    ) -> Result<(Checked, Vec<Finding>), VerifyError> {
         let mut checked = Checked { given: self.claims.len() as u64, confirmed: 0 };
         let mut findings: Vec<Finding> = Vec::new();
         for (file, path) in self.files.iter().enumerate() {
@@ -113,7 +119,7 @@ impl Receipts {
                 let Some(claim) = claims.next() else { return Ok(()) };
                 let verified = Receipt::parse(bytes).and_then(|r| r.verify_with(keyring));
                 let found = judge(claim, verified.err(), bytes, end);
-                match found {
+                match found.map(|finding| crate::losses::explain(losses, claim.seq, finding)) {
                     None => checked.confirmed += u64::from(claim.found.is_some()),
                     Some(finding) => keep_first(&mut findings, finding.at(format!("{}:{line}", path.display()))),
                 }

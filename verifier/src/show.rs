@@ -86,7 +86,7 @@ pub fn run(task: &Task, out: &mut dyn Write) -> Result<u8, ShowError> {
     run_with_notices(task, out, &mut io::sink())
 }
 
-/// Like [`run`], and reports to `notices` which entries have expired, and how many payloads a text search could not open.
+/// Like [`run`], and reports to `notices` which entries have expired or were lost, and how many payloads a text search could not open.
 pub fn run_with_notices(task: &Task, out: &mut dyn Write, notices: &mut dyn Write) -> Result<u8, ShowError> {
     let report = verify(&task.options)?;
     if report.verdict != Verdict::Valid {
@@ -131,6 +131,10 @@ pub fn run_with_notices(task: &Task, out: &mut dyn Write, notices: &mut dyn Writ
                 notice.seq, notice.detail
             )?;
         }
+    }
+    for notice in report.findings.iter().filter(|it| it.kind == Kind::EntriesLost) {
+        out.flush()?;
+        writeln!(notices, "assent-verify: a restore lost entries: at entry {}, {}", notice.seq, notice.detail)?;
     }
     if unopened > 0 {
         let cause = match task.options.payload_keys.is_empty() {

@@ -7,7 +7,6 @@ use assent_ledger::chain::Head;
 use assent_ledger::endorse::Keyring;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Origin, TenantId, Time, TreeSize};
-use assent_ledger::lineage::Lineage;
 use assent_ledger::map::{TenantMap, opaque_tenant_id};
 use assent_ledger::tree::Frontier;
 
@@ -22,7 +21,7 @@ use crate::layout::{self, LedgerDir, SpanDir};
 use crate::receipts::{End, Receipts};
 use crate::report::{Coverage, Report};
 use crate::side_files::{self, LINE_ENDINGS, is_side_file};
-use crate::{Options, VerifyError, bases};
+use crate::{Options, VerifyError, bases, losses};
 
 /// The last verified checkpoint.
 #[derive(Debug, Clone, Copy)]
@@ -96,7 +95,7 @@ pub fn verify(options: &Options) -> Result<Report, VerifyError> {
     };
     let mut walker = Walker::new(options, &ledger, origin, anchors, receipts);
     walker.attestations = Attestations::list(&ledger)?;
-    walker.notices.extend(ledger.lineage.as_ref().and_then(without_entries));
+    walker.notices.extend(losses::notices(&ledger));
     let (side_files, unknown): (Vec<_>, Vec<_>) = unknown.into_iter().partition(|name| is_side_file(name));
     walker.debris = side_files;
     walker.coverage.not_checked.extend(unknown.iter().map(|name| format!("{name}, which is not a span directory")));
@@ -123,17 +122,6 @@ fn with_causes(ledger: &LedgerDir, mut findings: Vec<Finding>) -> Vec<Finding> {
         }
     }
     findings
-}
-
-/// Says which entries a lineage went on without.
-fn without_entries(lineage: &Lineage) -> Option<Finding> {
-    let Lineage { number, size, lost, .. } = lineage;
-    let lost = lost.as_ref()?.size;
-    let detail = format!(
-        "lineage {number} continues from here without the entries that were anchored up to size {lost}: a restore left them out, and the \
-         root key authorized this"
-    );
-    Some(Finding::new(Kind::EntriesLost, size.0, detail))
 }
 
 /// Whether a span begins where the one before it ended, and no span of the other layout begins there, too.
@@ -270,12 +258,11 @@ impl<'a> Walker<'a> {
         {
             findings.push(Finding::new(Kind::TenantUnknown, 0, "no span contains entries of this tenant").of(id));
         }
-        let (confirmed, mut contradictions) =
-            self.anchors.finish(&self.keyring, size, &self.gaps, self.ledger.lineage.as_ref());
+        let (confirmed, mut contradictions) = self.anchors.finish(&self.keyring, size, &self.gaps, &self.ledger.losses);
         self.coverage.anchors = confirmed;
         findings.append(&mut contradictions);
         let end = End { size, sealed_by: self.next_seal_due(), proven: self.anchors.largest(), gaps: &self.gaps };
-        let (checked, mut contradictions) = self.receipts.finish(&self.keyring, end)?;
+        let (checked, mut contradictions) = self.receipts.finish(&self.keyring, end, &self.ledger.losses)?;
         self.coverage.receipts = checked;
         findings.append(&mut contradictions);
         self.coverage.not_checked.extend(self.anchors.not_compared(&self.gaps));

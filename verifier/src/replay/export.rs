@@ -5,7 +5,9 @@ use std::fs::File;
 use std::io::{BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 
+use assent_evidence::kind;
 use assent_ledger::checkpoint::Checkpoint;
+use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, leaf_hash};
 use assent_ledger::ids::TreeSize;
 use assent_ledger::note::Note;
@@ -26,6 +28,7 @@ pub fn check(dir: &Path) -> Result<String, ReplayError> {
     let ((path, mut lines), (hashes_path, mut hashes)) = (open("entries.jsonl")?, open("leaves")?);
     let mut frontier = read_start(&dir.join("start"))?;
     let (mut root, mut line, mut count) = (None, Vec::new(), 0u64);
+    let mut loss = "";
     loop {
         line.clear();
         let read =
@@ -40,6 +43,9 @@ pub fn check(dir: &Path) -> Result<String, ReplayError> {
         if !leaf.is_empty() && leaf_hash(leaf) != Hash(hash) {
             return Err(malformed(&path, format!("line {} does not match its exported hash", count + 1)));
         }
+        if EntryView::parse(leaf).is_ok_and(|entry| entry.kind == kind::ENTRIES_LOST) {
+            loss = crate::losses::SUMMARY;
+        }
         frontier.append(Hash(hash));
         count += 1;
         if frontier.size() == checkpoint.size {
@@ -50,7 +56,7 @@ pub fn check(dir: &Path) -> Result<String, ReplayError> {
         return Err(malformed(dir, "the exported hashes do not match the root of the exported checkpoint".to_owned()));
     }
     Ok(format!(
-        "the export agrees with its checkpoint of {} at size {}, whose signatures were not checked here",
+        "the export agrees with its checkpoint of {} at size {}, whose signatures were not checked here{loss}",
         checkpoint.origin, checkpoint.size
     ))
 }
