@@ -255,7 +255,7 @@ async fn restore(args: &RestoreArgs) -> Result<(), String> {
         let backup::Finished { lineage: number, report, .. } = finished.map_err(|e| e.to_string())?;
         print!("{report}");
         println!(
-            "lineage {number} of {} has started; start this node now, then the others with empty data directories",
+            "lineage {number} of {} has started; start this node now, submit the signed key changes, then start the other new nodes",
             config.origin
         );
         return Ok(());

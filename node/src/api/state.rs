@@ -5,7 +5,9 @@ use std::sync::Arc;
 use assent_kernel::command::{Caller, Role};
 use assent_kernel::decide::{counting_votes, default_limits, effective_limits, grant_deadline, is_void, successor};
 use assent_kernel::event::{ANSWER_ROLE, QUESTION_ROLE};
-use assent_kernel::state::keys::{ApprovalDetailsRecord, ApprovalSignaturesRecord, ApprovalStatus, IssuersRecord};
+use assent_kernel::state::keys::{
+    ApprovalDetailsRecord, ApprovalSignaturesRecord, ApprovalStatus, IssuersRecord, RestoredRecord,
+};
 use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::ids::{Seq, TenantId};
 use assent_proto::v1;
@@ -252,9 +254,13 @@ fn add_related(state: &impl StateRead, tenant: &TenantId, approval: &mut v1::App
         ApprovalDetailsRecord::of(state, tenant, id).binding.map(|it| it.name().to_owned()).unwrap_or_default();
     approval.signatures_required =
         ApprovalSignaturesRecord::of(state, tenant, id).is_some_and(|record| record.demanded);
-    if let Some(Record::Approval(known)) = state.get(&StateKey::Approval(tenant.clone(), id.clone())).as_deref()
-        && known.status == ApprovalStatus::Pending
-    {
+    let record = state.get(&StateKey::Approval(tenant.clone(), id.clone()));
+    let Some(Record::Approval(known)) = record.as_deref() else { return };
+    // The kernel records this only when the agent retries.
+    if !approval.start_by.is_empty() && known.votes.last().is_some_and(|vote| RestoredRecord::voids(state, vote.seq)) {
+        (approval.status, approval.start_by) = (ApprovalStatus::Void.name().to_owned(), String::new());
+    }
+    if known.status == ApprovalStatus::Pending {
         let votes = counting_votes(state, tenant, id, &known.votes);
         approval.agreed = votes.iter().map(|vote| vote.approver.clone()).collect();
         let call = state.get(&StateKey::PendingCall(tenant.clone(), id.clone()));

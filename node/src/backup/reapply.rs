@@ -7,6 +7,7 @@ use std::ops::RangeInclusive;
 
 use assent_kernel::command::{CommandBody, ControlCommand, RetentionCommand};
 use assent_kernel::event::{EventBody, HoldPlaced, MemoryOp};
+use assent_kernel::state::keys::ApprovalStatus;
 use assent_kernel::verdict::Verdict;
 use assent_ledger::ids::{Seq, TenantId, Time, TreeSize};
 use assent_ledger::signing::Change;
@@ -18,7 +19,7 @@ pub(super) struct LostEntry {
     /// What it is about.
     pub subject: String,
     pub body: EventBody,
-    /// An earlier restore lost it too and did not repeat it, perhaps on purpose.
+    /// An earlier restore lost it too and did not repeat it unchanged, perhaps on purpose.
     pub was_left_out: bool,
 }
 
@@ -33,7 +34,7 @@ impl fmt::Display for LostEntry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let text =
             format!("entry {}, tenant {}: {} {}", self.seq, self.tenant, self.body.kind(), self.subject.escape_debug());
-        write!(f, "{}{}", text.trim_end(), if self.was_left_out { " (an earlier restore left it out)" } else { "" })
+        write!(f, "{}{}", text.trim_end(), if self.was_left_out { " (already lost by an earlier restore)" } else { "" })
     }
 }
 
@@ -60,6 +61,9 @@ pub(super) fn subject_of(body: &EventBody) -> Option<String> {
         EventBody::RetentionSet(it) => format!("{} days", it.days),
         EventBody::KernelActivated(it) => format!("version {}", it.version),
         EventBody::CapabilityRevoked(it) => it.lease.clone(),
+        EventBody::HitlDecision(it) if it.counted && it.status == ApprovalStatus::Denied => {
+            format!("denied {}", it.approval)
+        }
         EventBody::MemoryAccess(it)
             if it.effective == Verdict::Allow && matches!(it.op, MemoryOp::Forget | MemoryOp::Quarantine) =>
         {
@@ -97,14 +101,12 @@ pub(super) fn plan<'a>(entries: &'a [LostEntry], restore: &Restore<'_>) -> Vec<(
         let is_wanted = match &entry.body {
             // The key of a lost payload is lost too, and its position will be reused.
             EventBody::PayloadErased(it) if it.entry.0 >= restore.size.0 => continue,
-            _ if restore.skip.iter().any(|range| range.contains(&entry.seq.0)) => false,
+            _ if entry.was_left_out || restore.skip.iter().any(|range| range.contains(&entry.seq.0)) => false,
             // A person needs no registration to sign in, but does need one to be disabled.
             EventBody::PrincipalRegistered(it) => disabled.contains(&(&entry.tenant, &it.subject)),
             // An entry that cannot be read may have placed the hold again.
-            EventBody::HoldReleased(_) => {
-                restore.is_complete && !entry.was_left_out && destroying.contains(&entry.tenant)
-            }
-            _ => !(entry.was_left_out && entry.destroys()),
+            EventBody::HoldReleased(_) => restore.is_complete && destroying.contains(&entry.tenant),
+            _ => true,
         };
         match &entry.body {
             EventBody::PrincipalDisabled(it) if is_wanted => disabled.extend([(&entry.tenant, &it.subject)]),
@@ -120,12 +122,16 @@ pub(super) fn plan<'a>(entries: &'a [LostEntry], restore: &Restore<'_>) -> Vec<(
     steps
 }
 
-/// A hold whose release is not repeated keeps its name, so a later hold with that name needs another.
+/// A hold whose release is not repeated keeps its name, so a later hold with that name needs another, and a later release must not end it.
 fn rename_replaced_holds(steps: &mut [(&LostEntry, Option<CommandBody>)]) {
     let mut kept = BTreeSet::new();
-    for (entry, command) in steps {
-        if let (EventBody::HoldReleased(it), None) = (&entry.body, &command) {
-            kept.insert((entry.tenant.clone(), it.name.clone()));
+    for (entry, command) in steps.iter_mut().filter(|(entry, _)| !entry.was_left_out) {
+        if let EventBody::HoldReleased(it) = &entry.body {
+            let hold = (entry.tenant.clone(), it.name.clone());
+            if command.is_none() || kept.contains(&hold) {
+                *command = None;
+                kept.insert(hold);
+            }
         } else if let Some(CommandBody::Retention(command)) = command
             && let RetentionCommand::PlaceHold { tenant, name, .. } = &mut **command
             && kept.contains(&(tenant.clone(), name.clone()))

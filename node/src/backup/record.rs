@@ -170,12 +170,12 @@ fn loss(tenant: TenantId, lineage: &Lineage, since: Time) -> CommandBody {
     CommandBody::Control(Box::new(ControlCommand::RecordLoss { tenant, lineage: lineage.number, since }))
 }
 
-/// Whether the restriction is in force already, or its target was lost too.
+/// Whether the restriction is in force already, or its target was lost too. A lost tenant's are needed once it is created again.
 const fn is_unneeded(refusal: &Refusal) -> bool {
     use Refusal::{
         CredentialRevoked, CredentialUnknown, HoldUnknown, IssuerUnknown, PrincipalDisabled, PrincipalExists,
-        TenantOffboarded, TenantUnknown, Unchanged,
+        TenantOffboarded, Unchanged,
     };
     matches!(refusal, Unchanged | CredentialRevoked | PrincipalDisabled | PrincipalExists | TenantOffboarded)
-        || matches!(refusal, CredentialUnknown | HoldUnknown | IssuerUnknown | TenantUnknown)
+        || matches!(refusal, CredentialUnknown | HoldUnknown | IssuerUnknown)
 }

@@ -5,7 +5,11 @@ use crate::recovery::{refused, run};
 
 /// Anchors these commands, stops the ledger, and returns the position of the first.
 async fn lose(real: &mut RealCluster, commands: &[&str]) -> u64 {
+    let size = decide(real).await;
+    real.cluster.wait_anchored(size).await.unwrap();
     let (first, _) = shipped(real, 0).await;
+    let lost = real.agent(TENANT).evaluate(allowed_call(1), Deadline::after(PATIENCE)).await.unwrap();
+    fs::write(real.dir().join("lost.receipt"), &lost.response.receipt).unwrap();
     for command in commands {
         done(assent(real, command).await);
     }
@@ -103,6 +107,32 @@ async fn restrictions_survive_repeated_restores_of_one_backup_and_grants_are_lis
     assert!(line(&planned, "tenant mistake").contains("will NOT be applied again"), "{planned}");
     assert!(line(&planned, "tenant gone").contains("will be applied again"), "{planned}");
     refused(&restore(&real, "--from older").await, "that lineage 1 declared lost");
+    prepare(&real, first, "last").await;
+    done(restore(&real, "--lineage last").await);
+    assert_losses_are_reported(&real).await;
+}
+
+/// Lineages 1 and 3 lost anchored entries.
+async fn assert_losses_are_reported(real: &RealCluster) {
+    let verify = async |line: &str| {
+        let output = run(real, Program::AssentVerify, &format!("{line} --root-key keys/root.pub")).await;
+        output.out + &output.err
+    };
+    for printed in [verify("worm").await, verify("show worm").await] {
+        for lineage in ["lineage 1 continues", "lineage 3 continues"] {
+            assert!(!line(&printed, lineage).contains("this copy lacks"), "{printed}");
+        }
+    }
+    line(&verify("replay worm").await, "a restore lost entries");
+    let ledger = real.dir().join("worm/assent.test_chaos");
+    fs::rename(ledger.join("from-1"), real.dir().join("removed")).unwrap();
+    assert!(line(&verify("worm").await, "lineage 3 continues").contains("this copy lacks"));
+    fs::rename(real.dir().join("removed"), ledger.join("from-1")).unwrap();
+    fs::remove_file(ledger.join("lineage/3")).unwrap();
+    line(&verify("worm --receipt lost.receipt").await, "inside a signed loss of lineage 1");
+    fs::remove_file(ledger.join("lineage/1")).unwrap();
+    let older = verify("worm --receipt lost.receipt").await;
+    assert!(older.contains("1 of 1 receipts confirmed") && older.contains("from-1 was not read"), "{older}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -150,6 +180,8 @@ async fn a_report_names_a_loss_that_was_never_anchored() {
     done(assent(&real, &format!("--token-file own report --tenant {TENANT} --until {end} report")).await);
     let verified = done(run(&real, Program::AssentVerify, "report report --root-key keys/root.pub").await);
     assert!(verified.contains("NOT COMPLETE") && verified.contains("lineage 1 lost entries"), "{verified}");
+    real.cluster.stop_all().await.unwrap();
+    line(&done(run(&real, Program::AssentVerify, "worm --root-key keys/root.pub").await), "its restore lost entries");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -242,3 +242,14 @@ async fn a_dare_export_marks_a_suspension() {
         responses.map(|record| json!([record["tool"]["status"], record["assent"]["status"]])).collect();
     assert_eq!(statuses, json!([["unknown", "suspended"], ["success", null]]));
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_approval_from_before_a_restore_is_shown_as_void() {
+    let mut desk = Desk::start("question-restored").await;
+    let call = desk.call("r", "pay", r#"{"amount": 900}"#).await;
+    desk.approve(&call).await;
+    crate::recovery::restore(&mut desk.0, "lost").await;
+    let show = format!("approval show {}", text(&call["terms"]["approval_id"]));
+    assert_eq!(desk.json("ann", &show).await[0]["status"], "void");
+    assert!(desk.json("ann", "approval list --status approved").await.is_empty());
+}

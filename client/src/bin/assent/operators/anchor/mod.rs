@@ -106,7 +106,7 @@ async fn open(context: &Context, named: Option<Location>) -> Result<Storage, Cli
         }
         Some(location) => location,
         None => context.client()?.archive_status(context.deadline()).await?.url.parse().map_err(|_| {
-            CliError::Failed("the nodes do not disclose a bucket to this credential; use --storage URL, or --tenant to fetch one tenant".to_owned())
+            CliError::Failed("the nodes do not disclose a bucket to this credential; use --storage URL (file:///PATH for a directory), or --tenant to fetch one tenant".to_owned())
         })?,
     };
     Ok(Storage::open(&location).await?)
