@@ -137,7 +137,10 @@ impl Anchors {
                 }
                 continue;
             }
-            if let Some(finding) = losses.iter().filter(|it| it.size.0 <= size).find_map(|it| anchor.inside_loss(it)) {
+            let exact = losses.iter().filter(|it| it.lost.is_some_and(|lost| lost.root == anchor.root));
+            if let Some(finding) =
+                exact.chain(losses).filter(|it| it.size.0 <= size).find_map(|it| anchor.inside_loss(it))
+            {
                 findings.push(finding.at(path));
                 continue;
             }

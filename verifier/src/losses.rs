@@ -11,8 +11,17 @@ use assent_ledger::lineage::{self, Lineage, LineageNote};
 use crate::finding::{Finding, Kind};
 use crate::layout::{self, LedgerDir, read_capped};
 
-/// Follows a verdict that has such a notice.
+/// Follows the verdict of a history with a loss.
 pub const SUMMARY: &str = "; a restore lost entries";
+
+/// What follows the verdict. Only the notice of an unauthorized archive is at entry 0, and it proves no loss.
+pub fn summary(findings: &[Finding]) -> &'static str {
+    match findings.iter().filter(|it| it.kind == Kind::EntriesLost).map(|it| it.seq).max() {
+        None => "",
+        Some(0) => "; a later archive was not read",
+        Some(_) => SUMMARY,
+    }
+}
 
 /// The lineages that lost anchored entries, newest first. Each needs the root key's signature, or anybody who can write here could hide
 /// entries behind an older copy.
@@ -24,7 +33,7 @@ pub fn declared(first: &LedgerDir, root_key: &PublicKey) -> Vec<Lineage> {
         (is_this && lineage.lost.is_some()).then_some(lineage)
     };
     let files = fs::read_dir(first.dir.join(lineage::NOTES)).into_iter().flatten().flatten();
-    let mut lineages: Vec<_> = files.filter_map(read).collect();
+    let mut lineages: Vec<_> = files.filter(|file| file.path().is_file()).filter_map(read).collect();
     lineages.sort_by_key(|lineage| std::cmp::Reverse(lineage.number));
     lineages
 }
@@ -68,10 +77,12 @@ pub fn recorded(ledger: &LedgerDir, body: &Value) -> Option<Finding> {
 /// Tells the holder of a receipt that failed if its position was lost.
 pub fn explain(losses: &[Lineage], seq: u64, mut finding: Finding) -> Finding {
     let covers = |lineage: &&Lineage| lineage.lost.is_some_and(|lost| (lineage.size.0..lost.size.0).contains(&seq));
-    if let Some(Lineage { number, .. }) = losses.iter().find(covers).filter(|_| finding.kind != Kind::ReceiptForeign) {
+    let numbers: Vec<_> = losses.iter().rev().filter(covers).map(|lineage| lineage.number.to_string()).collect();
+    if !numbers.is_empty() && finding.kind != Kind::ReceiptForeign {
         finding.detail = format!(
-            "{}; its position is inside a signed loss of lineage {number}: keep the receipt, and compare it with the older archive",
-            finding.detail
+            "{}; its position is inside a signed loss of lineage {}: keep the receipt, and compare it with the older archive",
+            finding.detail,
+            numbers.join(" or ")
         );
     }
     finding

@@ -10,7 +10,7 @@ use assent_ledger::ids::{Origin, Time};
 use crate::approvers;
 use crate::attested::Attested;
 use crate::expiry::Expired;
-use crate::finding::{Finding, Kind, Verdict};
+use crate::finding::{Finding, Verdict};
 use crate::losses;
 use crate::payloads::Stats;
 use crate::receipts::Checked;
@@ -114,7 +114,7 @@ impl Report {
     /// The verdict line. Valid is never said without the size and the time up to which it holds.
     pub fn headline(&self) -> String {
         let Coverage { size, seal_time, .. } = &self.coverage;
-        let loss = if self.findings.iter().any(|it| it.kind == Kind::EntriesLost) { losses::SUMMARY } else { "" };
+        let loss = losses::summary(&self.findings);
         match self.decisive() {
             None => format!("VALID up to size {size}, time {seal_time}{loss}"),
             Some(f) => {

@@ -134,7 +134,7 @@ pub fn run_with_notices(task: &Task, out: &mut dyn Write, notices: &mut dyn Writ
     }
     for notice in report.findings.iter().filter(|it| it.kind == Kind::EntriesLost) {
         out.flush()?;
-        writeln!(notices, "assent-verify: a restore lost entries: at entry {}, {}", notice.seq, notice.detail)?;
+        writeln!(notices, "assent-verify: notice {}: entry {}: {}", notice.kind, notice.seq, notice.detail)?;
     }
     if unopened > 0 {
         let cause = match task.options.payload_keys.is_empty() {

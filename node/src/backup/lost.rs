@@ -62,14 +62,18 @@ pub(super) async fn read(
     let mut begun = None;
     for (archive, successor) in archives.into_iter().rev() {
         let Some(lost) = successor.lost.filter(|lost| lost.size > lineage.size) else { continue };
-        let mut older = std::mem::take(&mut reader.found.entries);
+        let (mut older, gaps) = (std::mem::take(&mut reader.found.entries), reader.found.gaps.len());
         reader.archive(&archive, lost.size).await?;
         if let Some(begun) = begun.replace(successor.size).filter(|begun| *begun < lost.size) {
             // This archive shows which of them the earlier restore repeated.
             let identity = |entry: &LostEntry| (entry.tenant.clone(), format!("{:?}", entry.body));
             let repeated: BTreeSet<_> = reader.found.entries.iter().map(identity).collect();
             older.retain(|entry| entry.seq.0 < begun.0 || !repeated.contains(&identity(entry)));
-            older.iter_mut().for_each(|entry| entry.was_left_out |= entry.seq.0 >= begun.0);
+            for entry in older.iter_mut().filter(|entry| entry.seq.0 >= begun.0) {
+                // If a gap may hide the repetition, repeat what cannot destroy anything.
+                let is_risky = entry.destroys() || matches!(entry.body, EventBody::HoldReleased(_));
+                entry.was_left_out |= is_risky || reader.found.gaps.len() == gaps;
+            }
         }
         reader.found.entries.splice(..0, older);
         reader.found.exist = true;

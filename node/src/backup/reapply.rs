@@ -25,7 +25,7 @@ pub(super) struct LostEntry {
 
 impl LostEntry {
     /// Whether it destroys payload keys.
-    const fn destroys(&self) -> bool {
+    pub const fn destroys(&self) -> bool {
         matches!(self.body, EventBody::PayloadErased(_) | EventBody::TenantOffboarded(_))
     }
 }

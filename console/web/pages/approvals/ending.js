@@ -17,7 +17,7 @@ const STATUSES = {
     tone: "neutral",
     icon: "x",
     label: "Void",
-    text: "A kill switch was engaged, the policy, the run or the agent's status changed, or the arguments were erased.",
+    text: "A kill switch was engaged, the policy, the run or the agent's status changed, the arguments were erased, or the ledger was restored.",
   },
 };
 
