@@ -87,8 +87,8 @@ class LifecycleCluster(BackupCase):
         self.restore("--from", str(backup))
         first, *others = self.cluster.nodes
         identities = [node.identify() for node in others]
-        sign = "keys lineage restored/lineage --root-secret keys/root.key --out restored/signed --keys restored/keys.json"
-        self.program("assent", *sign.split(), "--identities", *map(str, identities))
+        sign = "keys lineage restored/lineage --root-secret keys/root.key --out restored/signed"
+        self.program("assent", *sign.split(), "--keys=restored/keys.json", "--identities", *map(str, identities))
         self.restore("--lineage", "restored/signed")
         first.start()
         until("the restored node is ready", first.is_ready)
@@ -105,7 +105,8 @@ class LifecycleCluster(BackupCase):
         for node, identity in zip(self.cluster.nodes[1:], identities, strict=True):
             node.start()
             self.assent("cluster", "add-learner", identity)
-        voters = [json.loads(file.read_text())["node"] for file in (self.folder / "restored/identity.json", *identities)]
+        files = (self.folder / "restored/identity.json", *identities)
+        voters = [json.loads(file.read_text())["node"] for file in files]
         until("the new nodes vote", lambda: self.assent("cluster", "voters", *voters, may_fail=True))
         self.cluster.settle()
 
