@@ -15,7 +15,9 @@ ROUNDS = 5
 
 
 class LossyRestore(LifecycleCluster):
-    seconds = {}
+    @classmethod
+    def setUpClass(cls):
+        cls.seconds = {}
 
     @classmethod
     def tearDownClass(cls):

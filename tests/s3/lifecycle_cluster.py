@@ -79,7 +79,7 @@ class LifecycleCluster(BackupCase):
         until(f"all nodes warn of {text!r}", lambda: all(map(warns, self.cluster.nodes)), 180)
 
     def recover(self, backup):
-        """Follows docs/operating/recovery.md, with one use of the root key. Returns the positions that the archive's lineage declares lost."""
+        """Follows docs/operating/recovery.md, with one use of the root key. Returns the positions that the lineage declares lost."""
         self.kill()
         for node in self.cluster.nodes:
             shutil.rmtree(node.data)

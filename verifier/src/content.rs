@@ -5,14 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use assent_evidence::kind;
 use assent_ledger::archive::{SpanMap, SpanObject};
 use assent_ledger::base::BaseMarked;
 use assent_ledger::chain::{Head, TenantHead};
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::{Origin, TenantId, Time};
-use assent_ledger::json::Value;
 use assent_ledger::seal::{SpanAnchored, SpanCosigned, SpanSealed};
 use assent_ledger::tree::Frontier;
 
@@ -99,8 +97,8 @@ pub struct Content {
     pub marker: Option<BaseMarked>,
     /// How many entries each tenant has in an expired pack.
     pub expired: BTreeMap<Hash, u64>,
-    /// The bodies of the entries that record a loss.
-    pub losses: Vec<Value>,
+    /// The losses that entries show, with their lineages.
+    pub losses: Vec<(u32, Finding)>,
     times: Vec<u64>,
 }
 
@@ -204,6 +202,7 @@ impl Content {
             payloads.pass(view.payloads());
             if is_system {
                 self.system(&view, index, span, tenant);
+                self.losses.extend(crate::losses::recorded(&view, leaf));
             }
             tenant.head = tenant.head.after(hash);
             next = index + 1;
@@ -287,7 +286,6 @@ impl Content {
                 }
                 Err(error) => self.broke(bad(format!("the entry that records the anchoring is malformed: {error}"))),
             },
-            kind::ENTRIES_LOST => self.losses.push(body),
             _ => {}
         }
     }

@@ -1,9 +1,12 @@
 //! The losses of an archive: those that lineages declare, and those that only an entry records.
 
+use std::collections::BTreeSet;
 use std::fs;
+use std::path::PathBuf;
 
+use assent_evidence::{Loss, Record, kind};
 use assent_ledger::archive::ledger_prefix;
-use assent_ledger::json::Value;
+use assent_ledger::entry::EntryView;
 use assent_ledger::keys::PublicKey;
 use assent_ledger::limits::LINEAGE_BYTES_MAX;
 use assent_ledger::lineage::{self, Lineage, LineageNote};
@@ -15,12 +18,12 @@ use crate::layout::{self, LedgerDir, read_capped};
 pub const SUMMARY: &str = "; a restore lost entries";
 
 /// What follows the verdict. Only the notice of an unauthorized archive is at entry 0, and it proves no loss.
-pub fn summary(findings: &[Finding]) -> &'static str {
-    match findings.iter().filter(|it| it.kind == Kind::EntriesLost).map(|it| it.seq).max() {
-        None => "",
-        Some(0) => "; a later archive was not read",
-        Some(_) => SUMMARY,
-    }
+pub fn summary(findings: &[Finding]) -> String {
+    let has = |is_loss| findings.iter().any(|it| it.kind == Kind::EntriesLost && (it.seq > 0) == is_loss);
+    [has(true).then_some(SUMMARY), has(false).then_some("; a later archive was not read")]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 /// The lineages that lost anchored entries, newest first. Each needs the root key's signature, or anybody who can write here could hide
@@ -41,9 +44,14 @@ pub fn declared(first: &LedgerDir, root_key: &PublicKey) -> Vec<Lineage> {
 /// A notice for each declared loss, and for each later archive that no lineage authorizes.
 pub fn notices(ledger: &LedgerDir) -> Vec<Finding> {
     let mut notices = Vec::new();
-    let before = ledger.losses.iter().skip(1).map(|lineage| lineage.number).chain([0]);
-    for (Lineage { number, size, lost, .. }, before) in ledger.losses.iter().zip(before) {
+    let newest = ledger.losses.first().map_or(0, |lineage| lineage.number);
+    let archives = layout::later_archives(&ledger.of_lineage((newest > 0).then_some(0)).dir);
+    let number = |dir: &PathBuf| dir.file_name()?.to_str()?.strip_prefix("from-")?.parse().ok();
+    let numbers: BTreeSet<u32> =
+        archives.iter().filter_map(number).chain(ledger.losses.iter().map(|lineage| lineage.number)).collect();
+    for Lineage { number, size, lost, .. } in &ledger.losses {
         let Some(lost) = lost.map(|lost| lost.size) else { continue };
+        let before = numbers.range(..*number).next_back().copied().unwrap_or(0);
         let older = ledger.of_lineage(Some(before)).with_shared().and_then(|older| layout::list_spans(&older));
         let spans = older.unwrap_or_default().0.into_iter().map(|folder| folder.span);
         let reached = spans.fold(*size, |end, span| if span.start.0 <= end.0 { end.max(span.end) } else { end });
@@ -54,24 +62,22 @@ pub fn notices(ledger: &LedgerDir) -> Vec<Finding> {
         );
         notices.push(Finding::new(Kind::EntriesLost, size.0, detail));
     }
-    let newest = ledger.losses.first().map_or(0, |lineage| lineage.number);
-    let archives = layout::later_archives(&ledger.of_lineage((newest > 0).then_some(0)).dir);
-    let numbers = archives.iter().filter_map(|dir| dir.file_name()?.to_str()?.strip_prefix("from-")?.parse().ok());
-    notices.extend(numbers.filter(|number: &u32| *number > newest).max().map(|number| {
+    notices.extend(numbers.last().filter(|number| **number > newest).map(|number| {
         let detail = format!(
-            "from-{number} was not read, because lineage/{number} is missing or invalid; a restore may have abandoned the end of this history"
+            "from-{number} was not read, because lineage/{number} is missing or invalid; request that file, since a restore may have \
+             abandoned the end of this history"
         );
         Finding::new(Kind::EntriesLost, 0, detail)
     }));
     notices
 }
 
-/// The notice for the body of an `assent.ledger.entries-lost` entry, unless a lineage declares that loss.
-pub fn recorded(ledger: &LedgerDir, body: &Value) -> Option<Finding> {
-    let (number, from) = (body.get("lineage")?.as_int()?, body.get("from")?.as_decimal()?);
-    let detail = format!("lineage {number} continues from here, and the ledger records that its restore lost entries");
-    let is_declared = ledger.losses.iter().any(|lineage| u64::from(lineage.number) == number);
-    (!is_declared).then(|| Finding::new(Kind::EntriesLost, from, detail))
+/// The lineage whose loss an entry shows, and its notice. Before kernel version 13 only the anchor entries of its new archive show it.
+pub fn recorded(view: &EntryView<'_>, leaf: &[u8]) -> Option<(u32, Finding)> {
+    let record = matches!(view.kind, kind::ENTRIES_LOST | kind::ANCHORED).then(|| Record::parse(leaf).ok())??;
+    let number = Loss::recorded(&record).map(|loss| loss.lineage()).or_else(|| Loss::lineage_of(&record))?;
+    let detail = format!("this entry belongs to lineage {number}, and shows that its restore lost entries");
+    Some((number, Finding::new(Kind::EntriesLost, record.seq, detail)))
 }
 
 /// Tells the holder of a receipt that failed if its position was lost.

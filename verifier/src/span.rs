@@ -93,7 +93,8 @@ impl Walker<'_> {
         if let Some(finding) = marker.and_then(|marker| self.retention.check_marker(span, marker).or(wrong_base)) {
             return Ok(vec![finding]);
         }
-        self.notices.extend(content.losses.iter().filter_map(|body| crate::losses::recorded(self.ledger, body)));
+        let losses = content.losses.drain(..).filter(|(lineage, _)| self.noticed_losses.insert(*lineage));
+        self.notices.extend(losses.map(|(_, notice)| notice));
         self.take_over(span, content, roots, &manifest, &checkpoint, &cosigners);
         Ok(Vec::new())
     }

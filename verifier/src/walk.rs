@@ -69,6 +69,8 @@ pub(crate) struct Walker<'a> {
     pub audits: Audits,
     pub coverage: Coverage,
     pub notices: Vec<Finding>,
+    /// The lineages whose loss has a notice.
+    pub noticed_losses: BTreeSet<u32>,
     /// Files that do not belong to the archive.
     pub debris: Vec<String>,
     pub buffer: Vec<u8>,
@@ -88,6 +90,12 @@ pub fn verify(options: &Options) -> Result<Report, VerifyError> {
         return nothing("the directory contains no such ledger: <ledger>/spans and <ledger>/spans.2 are missing");
     };
     let (folders, unknown) = layout::list_spans(&ledger)?;
+    if folders.is_empty() && !ledger.losses.is_empty() {
+        return nothing(&format!(
+            "a restore lost entries, and its archive {} is missing or has no span",
+            ledger.prefix
+        ));
+    }
     let Some(first) = folders.first() else { return nothing("the ledger's directory contains no span") };
     let origin = match origin(options, &ledger, *first)? {
         Ok(origin) => origin,
@@ -166,6 +174,7 @@ impl<'a> Walker<'a> {
             audits: Audits::new(origin.clone(), options.root_key),
             coverage: Coverage { origin: Some(origin.clone()), tenant: options.tenant, ..Coverage::default() },
             notices: Vec::new(),
+            noticed_losses: ledger.losses.iter().map(|lineage| lineage.number).collect(),
             debris: Vec::new(),
             buffer: Vec::new(),
             state: State { origin, head, frontier: Frontier::new(), tenants, names },

@@ -27,12 +27,13 @@ pub fn check(
     let is_report_v1 = statement.is_some_and(|statement| statement.format == PageFormat::ReportV1);
     for restore in proven.records.iter().filter(|record| is_report_v1 && record.kind == kind::RESTORED) {
         let number = Loss::lineage_of(restore).unwrap_or_default();
-        if lineages.iter().any(|lineage| lineage.number == number) {
+        let is_recorded = chain.iter().filter_map(Loss::recorded).any(|loss| loss.lineage() == number);
+        if is_recorded || lineages.iter().any(|lineage| lineage.number == number) {
             continue;
         }
         if proven.records.iter().any(|it| it.kind == kind::ANCHORED && Loss::lineage_of(it) == Some(number)) {
             starts.push((number, restore.seq));
-        } else {
+        } else if statement.is_some_and(|it| Loss::between(number, None, Some(restore)).affects(&it.selector)) {
             lines.push((
                 "not checked",
                 format!("whether the restore at entry {} lost entries (--lineage)", restore.seq),

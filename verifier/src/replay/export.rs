@@ -5,7 +5,6 @@ use std::fs::File;
 use std::io::{BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 
-use assent_evidence::kind;
 use assent_ledger::checkpoint::Checkpoint;
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, leaf_hash};
@@ -43,7 +42,7 @@ pub fn check(dir: &Path) -> Result<String, ReplayError> {
         if !leaf.is_empty() && leaf_hash(leaf) != Hash(hash) {
             return Err(malformed(&path, format!("line {} does not match its exported hash", count + 1)));
         }
-        if EntryView::parse(leaf).is_ok_and(|entry| entry.kind == kind::ENTRIES_LOST) {
+        if EntryView::parse(leaf).is_ok_and(|entry| crate::losses::recorded(&entry, leaf).is_some()) {
             loss = crate::losses::SUMMARY;
         }
         frontier.append(Hash(hash));

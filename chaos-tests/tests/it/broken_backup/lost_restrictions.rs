@@ -128,6 +128,8 @@ async fn assert_losses_are_reported(real: &RealCluster) {
     fs::rename(ledger.join("from-1"), real.dir().join("removed")).unwrap();
     assert!(line(&verify("worm").await, "lineage 3 continues").contains("this copy lacks"));
     fs::rename(real.dir().join("removed"), ledger.join("from-1")).unwrap();
+    fs::remove_dir_all(ledger.join("from-3")).unwrap();
+    line(&verify("worm").await, "from-3 is missing");
     fs::remove_file(ledger.join("lineage/3")).unwrap();
     line(&verify("worm --receipt lost.receipt").await, "inside a signed loss of lineage 1");
     fs::remove_file(ledger.join("lineage/1")).unwrap();

@@ -60,7 +60,10 @@ fn check(task: &Task) -> Result<Verified, Failure> {
     let statement = statement.common;
     let mut lines = lines::selector(&statement.selector);
     let (losses, loss_lines) = losses::check(&task.directory, &proven, Some(&statement), &noted, &declared)?;
-    report.apply_losses(&losses);
+    if !loss_lines.is_empty() {
+        // A restore that could not be checked leaves the period unproven, too.
+        report.apply_losses(&[Loss::between(0, None, None)]);
+    }
     lines.extend(loss_lines);
     lines.push(lines::maker(&statement));
     lines.extend(lines::closing(&task.directory, &directory, &contents, &files, &proven, Some(&statement))?);
