@@ -9,7 +9,7 @@ from local_cluster import until
 
 from lifecycle_cluster import LifecycleCluster
 
-SPANS = int(os.environ.get("ASSENT_SPANS", 50))
+SPANS = int(os.environ.get("ASSENT_SPANS", 30))
 CALLS_PER_SPAN = 20
 ROUNDS = 5
 
