@@ -194,19 +194,20 @@ fn read_part(path: &Path, offset: u64) -> io::Result<Vec<u8>> {
 /// Gets a copy's files, each checked, and makes a snapshot of them.
 pub async fn get(vault: &Vault, copy: &Copy, snapshots: &SnapshotStore) -> Result<SnapshotFolder, BackupError> {
     let offsets = snapshots.offsets(&copy.header)?;
-    for (index, ((file, parts), held)) in copy.header.files.iter().zip(&copy.parts).zip(offsets).enumerate() {
-        let file_number = u32::try_from(index).unwrap_or(u32::MAX);
-        let mut wanted: Vec<(String, u64)> =
-            parts.iter().map(part_name).zip((0..).step_by(PART_BYTES as usize)).collect();
-        // What an earlier attempt got is not fetched again.
-        wanted.retain(|(_, offset)| file.length.min(offset + PART_BYTES) > held);
-        let fetch = |(name, offset): (String, u64)| async move { (vault.get(&name).await, offset) };
-        let mut fetched = stream::iter(wanted).map(fetch).buffered(READ_AHEAD);
-        while let Some((data, offset)) = fetched.next().await {
-            let data = data?.into();
-            snapshots
-                .receive(&copy.header, &SnapshotChunk { file: file_number, offset, data, ..Default::default() })?;
+    let mut wanted = Vec::new();
+    for (((file, parts), held), number) in copy.header.files.iter().zip(&copy.parts).zip(offsets).zip(0..) {
+        for (part, offset) in parts.iter().zip((0..).step_by(PART_BYTES as usize)) {
+            // What an earlier attempt got is not fetched again.
+            if file.length.min(offset + PART_BYTES) > held {
+                wanted.push((*part, SnapshotChunk { file: number, offset, ..Default::default() }));
+            }
         }
+    }
+    // Reads ahead across files, because most files have a single part.
+    let fetch = |(part, chunk)| async move { (vault.get(&part_name(&part)).await, chunk) };
+    let mut fetched = stream::iter(wanted).map(fetch).buffered(READ_AHEAD);
+    while let Some((data, chunk)) = fetched.next().await {
+        snapshots.receive(&copy.header, &SnapshotChunk { data: data?.into(), ..chunk })?;
     }
     Ok(snapshots.finish(copy.header.clone())?)
 }

@@ -11,7 +11,6 @@ use super::BackupError;
 use super::medium::{Medium, Query, Stat};
 use crate::config::storage_key::StorageKey;
 use crate::support::random;
-use crate::support::runtime::run_blocking;
 
 const VERSION: u8 = 1;
 const NONCE_BYTES: usize = 24;
@@ -96,15 +95,17 @@ impl Vault {
     pub async fn get_with_key(&self, name: &str) -> Result<(Vec<u8>, WrittenUnder), BackupError> {
         let path = self.path(name);
         let bytes = self.medium.get(&path).await?.ok_or_else(|| BackupError::Lacks(name.to_owned()))?;
-        let opened = bytes.split_first().filter(|(version, _)| **version == VERSION).and_then(|(_, rest)| {
-            let (nonce, sealed) = rest.split_first_chunk::<NONCE_BYTES>()?;
+        let (key, other_keys) = (self.key.clone(), self.other_keys.clone());
+        // On another thread, so that concurrent reads decrypt in parallel.
+        let opened = tokio::task::spawn_blocking(move || {
+            let (nonce, sealed) = bytes.strip_prefix(&[VERSION])?.split_first_chunk::<NONCE_BYTES>()?;
             let open = |key: &Zeroizing<[u8; 32]>| {
                 cipher(key).decrypt(&XNonce::from(*nonce), Payload { msg: sealed, aad: path.as_bytes() }).ok()
             };
-            let other = || self.other_keys.iter().find_map(open).map(|content| (content, WrittenUnder::OtherKey));
-            run_blocking(|| open(&self.key).map(|content| (content, WrittenUnder::ActiveKey)).or_else(other))
+            let other = || other_keys.iter().find_map(open).map(|content| (content, WrittenUnder::OtherKey));
+            open(&key).map(|content| (content, WrittenUnder::ActiveKey)).or_else(other)
         });
-        opened.ok_or_else(|| BackupError::Sealed(name.to_owned()))
+        opened.await.map_err(std::io::Error::other)?.ok_or_else(|| BackupError::Sealed(name.to_owned()))
     }
 
     /// The names in a directory that `parse` accepts, in order. No file's metadata is read.
