@@ -219,9 +219,10 @@ async fn quotas(scan: &Scan, request: &v1::QuotasRequest) -> Result<v1::QuotasRe
 
 async fn approvals(scan: &Scan, request: ListRequest) -> Result<v1::ApprovalsResponse, ApiError> {
     let (tenant, caller) = (tenant_of(&request.tenant, &scan.caller)?, scan.caller.clone());
+    let status = request.status.clone();
     let (approvals, next_after) = list(scan, request, StateKey::Approval, write::approval).await?;
     let of = tenant.clone();
-    let page = scan.slice(move |api| Ok(api.detailed(&of, &caller, approvals, next_after))).await?;
+    let page = scan.slice(move |api| Ok(api.detailed(&of, &caller, &status, approvals, next_after))).await?;
     if reviews_calls(&scan.caller) {
         let has_text = |approval: &&v1::ApprovalInfo| {
             !(approval.inputs.is_empty()
@@ -285,6 +286,7 @@ impl Api {
         &self,
         tenant: &TenantId,
         caller: &Caller,
+        status: &str,
         mut approvals: Vec<v1::ApprovalInfo>,
         mut next_after: String,
     ) -> v1::ApprovalsResponse {
@@ -294,6 +296,7 @@ impl Api {
             approval.start_by = deadline.map(|time| time.to_string()).unwrap_or_default();
             add_related(view.as_ref(), tenant, approval);
         }
+        approvals.retain(|approval| write::wanted(status, &approval.status));
         if !reviews_calls(caller) {
             let own = caller.subject.as_ref().filter(|_| caller.role == Role::Agent);
             let others = approvals.iter_mut().filter(|approval| Some(&approval.subject) != own);

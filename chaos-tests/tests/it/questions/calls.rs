@@ -252,4 +252,5 @@ async fn an_approval_from_before_a_restore_is_shown_as_void() {
     let show = format!("approval show {}", text(&call["terms"]["approval_id"]));
     assert_eq!(desk.json("ann", &show).await[0]["status"], "void");
     assert!(desk.json("ann", "approval list --status approved").await.is_empty());
+    assert_eq!(desk.json("ann", "approval list --status void").await.len(), 1);
 }

@@ -1,13 +1,14 @@
 //! Records of the state on the wire; `None` for those that a list's filters leave out.
 
 use assent_kernel::command::{KillTarget, SignalScope, TenantSettings};
-use assent_kernel::state::keys::{CredentialTermsRecord, Lapse, OutstandingRecord};
+use assent_kernel::state::keys::{ApprovalStatus, CredentialTermsRecord, Lapse, OutstandingRecord};
 use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::ids::{Seq, TenantId, Time};
 use assent_proto::v1;
 use assent_proto::v1::ListRequest;
 
-fn wanted(filter: &str, value: &str) -> bool {
+/// Whether a value passes a filter, which may be empty.
+pub(crate) fn wanted(filter: &str, value: &str) -> bool {
     filter.is_empty() || filter == value
 }
 
@@ -47,7 +48,10 @@ pub fn active_bundle(_: &ListRequest, environment: String, record: Record) -> Op
 /// An approval.
 pub fn approval(request: &ListRequest, approval_id: String, record: Record) -> Option<v1::ApprovalInfo> {
     let Record::Approval(approval) = record else { return None };
-    if !wanted(&request.subject, &approval.subject) || !wanted(&request.status, approval.status.name()) {
+    // A restore voids a grant without changing its record, so the caller filters again.
+    let may_be_void = approval.status == ApprovalStatus::Used && request.status == ApprovalStatus::Void.name();
+    if !wanted(&request.subject, &approval.subject) || !(may_be_void || wanted(&request.status, approval.status.name()))
+    {
         return None;
     }
     Some(v1::ApprovalInfo {
