@@ -3,6 +3,7 @@
 //! An entry counts only if its hash extends the restored tree to a root that a quorum cosigned, so write access to the archive cannot add one.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use assent_kernel::event::{EventBody, PolicyDecision, ToolRequest, ToolResponse};
 use assent_ledger::archive::{BundleReader, Layout, SpanFolder, SpanObject};
@@ -62,17 +63,17 @@ pub(super) async fn read(
     let mut begun = None;
     for (archive, successor) in archives.into_iter().rev() {
         let Some(lost) = successor.lost.filter(|lost| lost.size > lineage.size) else { continue };
-        let (mut older, gaps) = (std::mem::take(&mut reader.found.entries), reader.found.gaps.len());
-        reader.archive(&archive, lost.size).await?;
+        let mut older = std::mem::take(&mut reader.found.entries);
+        let unread = reader.archive(&archive, lost.size).await?;
         if let Some(begun) = begun.replace(successor.size).filter(|begun| *begun < lost.size) {
             // This archive shows which of them the earlier restore repeated.
             let identity = |entry: &LostEntry| (entry.tenant.clone(), format!("{:?}", entry.body));
             let repeated: BTreeSet<_> = reader.found.entries.iter().map(identity).collect();
             older.retain(|entry| entry.seq.0 < begun.0 || !repeated.contains(&identity(entry)));
+            // A restore writes all its entries into one span. If that is damaged, repeat what cannot destroy anything.
+            let is_known = !unread.iter().any(|span| span.contains(&begun.0));
             for entry in older.iter_mut().filter(|entry| entry.seq.0 >= begun.0) {
-                // If a gap may hide the repetition, repeat what cannot destroy anything.
-                let is_risky = entry.destroys() || matches!(entry.body, EventBody::HoldReleased(_));
-                entry.was_left_out |= is_risky || reader.found.gaps.len() == gaps;
+                entry.was_left_out |= is_known || entry.destroys();
             }
         }
         reader.found.entries.splice(..0, older);
@@ -105,14 +106,15 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// Reads the spans after the last one that the restored ledger anchored. They should reach `end`.
-    async fn archive(&mut self, archive: &AnchorTarget, end: TreeSize) -> Result<(), RestoreError> {
+    /// Reads the spans after the last one that the restored ledger anchored. They should reach `end`. Returns those with a gap.
+    async fn archive(&mut self, archive: &AnchorTarget, end: TreeSize) -> Result<Vec<Range<u64>>, RestoreError> {
         let store = self.store;
         let mut keyring =
             store.keyring().ok_or_else(|| failed("the restored data contains no ledger"))?.map_err(failed)?;
         let mut tree = frontier(store, store.view().progress().unwrap_or_default().anchored.0).map_err(failed)?;
         let spans = archive.spans_from(Seq(tree.size().0)).await.map_err(not_compared)?;
         learn_from(archive, store, &mut keyring, &spans).await.map_err(not_compared)?;
+        let mut unread = Vec::new();
         for folder in spans {
             if folder.span.start.0 != tree.size().0 {
                 continue;
@@ -125,23 +127,26 @@ impl Reader<'_> {
             extended.append_all(&hashes);
             let reached = (folder.span.end, extended.size(), extended.root());
             if checkpoint.is_some_and(|signed| (signed.size, signed.size, signed.root) == reached) {
-                self.span(archive, folder, hashes).await?;
+                if !self.span(archive, folder, hashes).await? {
+                    unread.push(folder.span.start.0..folder.span.end.0);
+                }
                 tree = extended;
             }
         }
         if tree.size() < end {
             self.found.gaps.push(format!("entries {} to {}", tree.size().max(self.size), end.0 - 1));
+            unread.push(tree.size().0..end.0);
         }
-        Ok(())
+        Ok(unread)
     }
 
-    /// Reads the entries with these verified hashes.
+    /// Reads the entries with these verified hashes. Returns whether all were found.
     async fn span(
         &mut self,
         archive: &AnchorTarget,
         folder: SpanFolder,
         hashes: Vec<Hash>,
-    ) -> Result<(), RestoreError> {
+    ) -> Result<bool, RestoreError> {
         let (mut wanted, mut entries) = (BTreeSet::new(), Vec::new());
         for (seq, hash) in (folder.span.start.0..).zip(hashes) {
             if seq >= self.size.0 || self.store.leaf_hash_at(Seq(seq)).map_err(failed)? != Some(hash) {
@@ -169,7 +174,7 @@ impl Reader<'_> {
             let (first, last) = (folder.span.start, folder.span.end.0 - 1);
             self.found.gaps.push(format!("{} of the entries {first} to {last}", wanted.len()));
         }
-        Ok(())
+        Ok(wanted.is_empty())
     }
 }
 

@@ -137,13 +137,10 @@ async fn assert_losses_are_reported(real: &RealCluster) {
     assert!(older.contains("1 of 1 receipts confirmed") && older.contains("from-1 was not read"), "{older}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_altered_entry_is_reported_and_not_applied() {
-    let mut real = create("altered", 1, &[]).await;
-    let commands = ["hold place genuine --no-bucket --tenant -", "hold place altered --no-bucket --tenant -"];
-    let first = lose(&mut real, &commands).await;
-    for (_, span) in assent_testkit::forge::spans(&real.dir().join("worm")).unwrap() {
-        let (pack, name) = (span.join("pack-0"), b"altered");
+/// Replaces the first letter of `name` in the packs of one archive.
+fn alter(real: &RealCluster, spans: &str, name: &[u8]) {
+    for span in fs::read_dir(real.dir().join("worm/assent.test_chaos").join(spans)).unwrap() {
+        let pack = span.unwrap().path().join("pack-0");
         let mut bytes = fs::read(&pack).unwrap_or_default();
         if let Some(at) = bytes.windows(name.len()).position(|window| window == name) {
             bytes[at] = b'x';
@@ -151,6 +148,42 @@ async fn an_altered_entry_is_reported_and_not_applied() {
             fs::write(&pack, bytes).unwrap();
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_earlier_restores_choices_hold_unless_its_own_span_is_damaged() {
+    let mut real = create("choices", 1, &[]).await;
+    let [case, unwanted, later] =
+        ["case", "unwanted", "later"].map(|name| format!("hold place {name} --no-bucket --tenant -"));
+    done(assent(&real, &case).await);
+    let first = lose(&mut real, &["hold release case --tenant -", &case, &unwanted]).await;
+    let planned = prepare(&real, first, "first").await;
+    let skipped = line(&planned, "unwanted").split([' ', ',']).find_map(|word| word.parse::<u64>().ok()).unwrap();
+    done(restore(&real, &format!("--lineage first --skip-entries {skipped}")).await);
+    serve(&mut real).await;
+    crate::lost_entries::anchored_call(&mut real).await;
+    done(assent(&real, &later).await);
+    crate::lost_entries::anchored_call(&mut real).await;
+    real.cluster.stop_all().await.unwrap();
+
+    alter(&real, "from-1/spans.2", b"later");
+    let planned = prepare(&real, first, "second").await;
+    line(&planned, "damaged");
+    assert!(line(&planned, "unwanted").contains("will NOT be applied again"), "{planned}");
+
+    alter(&real, "from-1/spans.2", b"case-");
+    prepare(&real, first, "third").await;
+    let report = done(restore(&real, "--lineage third").await);
+    assert!(line(&report, "hold.placed case").starts_with("applied again"), "{report}");
+    assert!(line(&report, "hold.released case").starts_with("NOT applied again"), "{report}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_altered_entry_is_reported_and_not_applied() {
+    let mut real = create("altered", 1, &[]).await;
+    let commands = ["hold place genuine --no-bucket --tenant -", "hold place altered --no-bucket --tenant -"];
+    let first = lose(&mut real, &commands).await;
+    alter(&real, "spans.2", b"altered");
     prepare(&real, first, "signed").await;
     let report = done(restore(&real, "--lineage signed").await);
     assert!(line(&report, "genuine").starts_with("applied again") && !report.contains("xltered"), "{report}");
