@@ -108,7 +108,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
             "assent-sdk",
             "assent-testkit",
         ],
-        &["assent-bundles", "assent-verifier"],
+        &["assent-bundles", "assent-evidence", "assent-verifier"],
     ),
     (
         "assent-benches",

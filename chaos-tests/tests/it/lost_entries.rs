@@ -3,6 +3,10 @@
 use std::fs;
 
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call};
+use assent_evidence::report::{ReportStatement, Reporter, chain_path, findings_path};
+use assent_evidence::{Files, PAGE, PageFormat, Proven};
+use assent_ledger::evidence::{CONTENTS, Contents, Listed};
+use assent_ledger::keys::{PublicKey, SecretKey};
 use assent_sdk::Deadline;
 use assent_testkit::commands::Program;
 use assent_testkit::forge;
@@ -30,6 +34,26 @@ async fn verify(real: &RealCluster, line: &str, code: i32, expected: &str) -> St
     let output = real.cluster.commands().output(Program::AssentVerify, &args).await.unwrap();
     assert!(output.code == Some(code) && output.out.contains(expected), "{line}: {}{}", output.out, output.err);
     output.out
+}
+
+/// Rewrites a report with one chain file in format `report/1`.
+fn rewrite_as_v1(real: &RealCluster, name: &str) {
+    let dir = real.dir().join(name);
+    let read = |path: &str| fs::read(dir.join(path)).unwrap();
+    let root: PublicKey = fs::read_to_string(real.dir().join("keys/root.pub")).unwrap().trim().parse().unwrap();
+    let mut contents = Contents::verify(&read(CONTENTS)).unwrap();
+    let mut files: Files = contents.files.iter().map(|it| (it.path.clone(), read(&it.path))).collect();
+    let mut statement = ReportStatement::parse(&contents.about).unwrap().unwrap();
+    statement.common.format = PageFormat::ReportV1;
+    let mut reporter = Reporter::new(&statement, &[]);
+    reporter.read("", &files.remove(&chain_path(0)).unwrap()).unwrap();
+    reporter.tally("", &files.remove(&findings_path(0)).unwrap_or_default()).unwrap();
+    let proven = Proven::verify_report(&contents.origin, &root, &files).unwrap();
+    fs::write(dir.join(PAGE), reporter.finish(&proven, &statement).unwrap().html).unwrap();
+    let key = SecretKey::from_seed(&[1; 32]);
+    (contents.signer, contents.about) = (key.public(), statement.to_lines());
+    contents.files = contents.files.iter().map(|it| Listed::new(it.path.clone(), &read(&it.path))).collect();
+    fs::write(dir.join(CONTENTS), contents.sign(&key).unwrap()).unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -71,4 +95,10 @@ async fn only_periods_with_a_loss_are_incomplete() {
     let declared = verify(&real, "report inside", 21, loss).await;
     let confirmed = verify(&real, "report inside --lineage lossy.signed", 21, loss).await;
     assert_eq!(confirmed.matches(loss).count(), declared.matches(loss).count(), "{confirmed}");
+
+    rewrite_as_v1(&real, "after");
+    verify(&real, "report after", 21, "completeness is not proven").await;
+    verify(&real, "report after --lineage lossless.signed", 0, "complete for the period").await;
+    rewrite_as_v1(&real, "before");
+    verify(&real, "report before", 0, "complete for the period").await;
 }

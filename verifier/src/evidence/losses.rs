@@ -24,6 +24,7 @@ pub fn check(
     let lossy = lineages.iter().filter(|it| it.lost.is_some() && it.size.0 < proven.checkpoint.size.0);
     let mut starts: Vec<(u32, u64)> = lossy.map(|it| (it.number, it.size.0)).collect();
     let mut lines = Lines::new();
+    let before = |seq: u64| proven.records.iter().chain(chain).filter(|it| it.seq < seq).max_by_key(|it| it.seq);
     let is_report_v1 = statement.is_some_and(|statement| statement.format == PageFormat::ReportV1);
     for restore in proven.records.iter().filter(|record| is_report_v1 && record.kind == kind::RESTORED) {
         let number = Loss::lineage_of(restore).unwrap_or_default();
@@ -33,7 +34,9 @@ pub fn check(
         }
         if proven.records.iter().any(|it| it.kind == kind::ANCHORED && Loss::lineage_of(it) == Some(number)) {
             starts.push((number, restore.seq));
-        } else if statement.is_some_and(|it| Loss::between(number, None, Some(restore)).affects(&it.selector)) {
+        } else if statement
+            .is_some_and(|it| Loss::between(number, before(restore.seq), Some(restore)).affects(&it.selector))
+        {
             lines.push((
                 "not checked",
                 format!("whether the restore at entry {} lost entries (--lineage)", restore.seq),
@@ -42,9 +45,8 @@ pub fn check(
     }
     let mut losses = declared.to_vec();
     for (number, size) in starts {
-        let before = proven.records.iter().chain(chain).filter(|it| it.seq < size).max_by_key(|it| it.seq);
         let after = proven.records.iter().chain(chain).filter(|it| it.seq >= size).min_by_key(|it| it.seq);
-        let loss = Loss::between(number, before, after);
+        let loss = Loss::between(number, before(size), after);
         if statement.is_none_or(|statement| loss.affects(&statement.selector)) {
             losses.retain(|declared| declared.lineage() != number);
             losses.push(loss);
