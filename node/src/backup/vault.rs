@@ -3,18 +3,17 @@
 use assent_ledger::archive::ledger_prefix;
 use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::Origin;
-use chacha20poly1305::aead::{Aead, KeyInit, Payload};
-use chacha20poly1305::{XChaCha20Poly1305, XNonce};
 use zeroize::Zeroizing;
 
 use super::BackupError;
 use super::medium::{Medium, Query, Stat};
 use crate::config::storage_key::StorageKey;
+use crate::support::cipher::{Cipher, TAG_BYTES};
 use crate::support::random;
+use crate::support::runtime::run_blocking;
 
 const VERSION: u8 = 1;
 const NONCE_BYTES: usize = 24;
-const TAG_BYTES: usize = 16;
 /// Bytes that a file has in addition to its content.
 pub const OVERHEAD_BYTES: u64 = (1 + NONCE_BYTES + TAG_BYTES) as u64;
 
@@ -76,13 +75,11 @@ impl Vault {
     pub async fn put(&self, name: &str, content: &[u8]) -> Result<(), BackupError> {
         let path = self.path(name);
         let nonce: [u8; NONCE_BYTES] = random::bytes();
-        let payload = Payload { msg: content, aad: path.as_bytes() };
-        let sealed = cipher(&self.key).encrypt(&XNonce::from(nonce), payload);
-        let sealed = sealed.map_err(|_| BackupError::Sealed(name.to_owned()))?;
-        let mut bytes = Vec::with_capacity(1 + NONCE_BYTES + sealed.len());
-        bytes.push(VERSION);
-        bytes.extend_from_slice(&nonce);
-        bytes.extend_from_slice(&sealed);
+        let (cipher, short_nonce) = Cipher::extended(&self.key, nonce);
+        let mut sealed = content.to_vec();
+        let tag = cipher.encrypt(short_nonce, path.as_bytes(), &mut sealed);
+        let tag = tag.ok_or_else(|| BackupError::Sealed(name.to_owned()))?;
+        let bytes = [[VERSION].as_slice(), &nonce, &sealed, &tag].concat();
         self.medium.put(&path, bytes.into()).await
     }
 
@@ -95,17 +92,17 @@ impl Vault {
     pub async fn get_with_key(&self, name: &str) -> Result<(Vec<u8>, WrittenUnder), BackupError> {
         let path = self.path(name);
         let bytes = self.medium.get(&path).await?.ok_or_else(|| BackupError::Lacks(name.to_owned()))?;
-        let (key, other_keys) = (self.key.clone(), self.other_keys.clone());
-        // On another thread, so that concurrent reads decrypt in parallel.
-        let opened = tokio::task::spawn_blocking(move || {
-            let (nonce, sealed) = bytes.strip_prefix(&[VERSION])?.split_first_chunk::<NONCE_BYTES>()?;
+        let opened = bytes.split_first().filter(|(version, _)| **version == VERSION).and_then(|(_, rest)| {
+            let (nonce, sealed) = rest.split_first_chunk::<NONCE_BYTES>()?;
+            let (sealed, tag) = sealed.split_last_chunk::<TAG_BYTES>()?;
             let open = |key: &Zeroizing<[u8; 32]>| {
-                cipher(key).decrypt(&XNonce::from(*nonce), Payload { msg: sealed, aad: path.as_bytes() }).ok()
+                let ((cipher, nonce), mut content) = (Cipher::extended(key, *nonce), sealed.to_vec());
+                cipher.decrypt(nonce, path.as_bytes(), &mut content, *tag).map(|()| content)
             };
-            let other = || other_keys.iter().find_map(open).map(|content| (content, WrittenUnder::OtherKey));
-            open(&key).map(|content| (content, WrittenUnder::ActiveKey)).or_else(other)
+            let other = || self.other_keys.iter().find_map(open).map(|content| (content, WrittenUnder::OtherKey));
+            run_blocking(|| open(&self.key).map(|content| (content, WrittenUnder::ActiveKey)).or_else(other))
         });
-        opened.await.map_err(std::io::Error::other)?.ok_or_else(|| BackupError::Sealed(name.to_owned()))
+        opened.ok_or_else(|| BackupError::Sealed(name.to_owned()))
     }
 
     /// The names in a directory that `parse` accepts, in order. No file's metadata is read.
@@ -158,10 +155,6 @@ impl Vault {
         }
         Ok(())
     }
-}
-
-fn cipher(key: &[u8; 32]) -> XChaCha20Poly1305 {
-    XChaCha20Poly1305::new(&(*key).into())
 }
 
 #[cfg(test)]

@@ -2,6 +2,8 @@
 //! times as long for the same bytes.
 
 use aws_lc_rs::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
+use chacha20::{R20, hchacha};
+use zeroize::Zeroizing;
 
 pub use assent_ledger::payload::{NONCE_BYTES, TAG_BYTES};
 
@@ -12,6 +14,13 @@ impl Cipher {
     /// The caller uses each nonce once with this key.
     pub fn new(key: &[u8; 32]) -> Self {
         Cipher(UnboundKey::new(&CHACHA20_POLY1305, key).ok().map(LessSafeKey::new))
+    }
+
+    /// XChaCha20-Poly1305: the cipher and nonce that a key and a 24-byte nonce stand for. Such a nonce may be random.
+    pub(crate) fn extended(key: &[u8; 32], nonce: [u8; 24]) -> (Self, [u8; NONCE_BYTES]) {
+        let [into_key @ .., a, b, c, d, e, f, g, h] = nonce;
+        let key: Zeroizing<[u8; 32]> = Zeroizing::new(hchacha::<R20>(key.into(), &into_key.into()).into());
+        (Cipher::new(&key), [0, 0, 0, 0, a, b, c, d, e, f, g, h])
     }
 
     /// Encrypts `bytes`, and gives the tag that covers them and `beside`.
