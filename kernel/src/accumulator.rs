@@ -7,8 +7,9 @@ use assent_ledger::ids::{TenantId, Time};
 
 use crate::bundle::limits::ACROSS_PER_TOOL_MAX;
 use crate::bundle::{Accumulate, Accumulated, Addend, Per};
-use crate::codec::{CodecError, Reader, Writer};
-use crate::limits::{ACCUMULATIONS_MAX, TEXT_BYTES_MAX};
+use crate::codec::{CodecError, Form, List, Plain, Reader, Writer};
+use crate::counters::CounterCharge;
+use crate::limits::{ACCUMULATIONS_MAX, BUDGETS_PER_CALL_MAX, TEXT_BYTES_MAX};
 use crate::state::keys::{Counted, is_among};
 use crate::state::{Record, StateKey, StateRead};
 use crate::value::Number;
@@ -101,7 +102,12 @@ impl<'a> OfRun<'a> {
 
 /// The payload's bytes.
 pub fn encode(scope: &Scope<'_>, items: &[Accumulate]) -> Vec<u8> {
-    let mut w = Writer::versioned(VERSION);
+    encode_with_charges(scope, items, &Vec::new())
+}
+
+/// The same with the charges to budgets' counters, which version 2 of the payload appends.
+pub(crate) fn encode_with_charges(scope: &Scope<'_>, items: &[Accumulate], charges: &Vec<CounterCharge>) -> Vec<u8> {
+    let mut w = Writer::versioned(if charges.is_empty() { VERSION } else { VERSION_WITH_CHARGES });
     w.count(items.len());
     for item in items {
         w.text(&scope.text(&item.key, item.per));
@@ -118,6 +124,9 @@ pub fn encode(scope: &Scope<'_>, items: &[Accumulate]) -> Vec<u8> {
             }
         }
     }
+    if !charges.is_empty() {
+        Charges::write(charges, &mut w);
+    }
     w.finish()
 }
 
@@ -126,7 +135,19 @@ pub type Addition = (String, bool, Addend);
 
 /// Reads a payload strictly; any bytes are safe.
 pub fn decode(bytes: &[u8]) -> Result<Vec<Addition>, CodecError> {
-    let mut r = Reader::versioned(bytes, "the additions", VERSION)?;
+    decode_all(bytes).map(|(items, _)| items)
+}
+
+/// The charges to budgets' counters in a payload.
+pub(crate) fn decode_charges(bytes: &[u8]) -> Vec<CounterCharge> {
+    decode_all(bytes).map(|(_, charges)| charges).unwrap_or_default()
+}
+
+type Charges = List<Plain, BUDGETS_PER_CALL_MAX>;
+
+fn decode_all(bytes: &[u8]) -> Result<(Vec<Addition>, Vec<CounterCharge>), CodecError> {
+    let has_charges = bytes.first() == Some(&VERSION_WITH_CHARGES);
+    let mut r = Reader::versioned(bytes, "the additions", if has_charges { VERSION_WITH_CHARGES } else { VERSION })?;
     let count = r.count("the additions", ACCUMULATIONS_MAX)?;
     let mut items = Vec::new();
     for _ in 0..count {
@@ -142,11 +163,13 @@ pub fn decode(bytes: &[u8]) -> Result<Vec<Addition>, CodecError> {
         };
         items.push((text, daily, add));
     }
+    let charges = if has_charges { Charges::read(&mut r, "the charges")? } else { Vec::new() };
     r.finish()?;
-    Ok(items)
+    Ok((items, charges))
 }
 
 const VERSION: u8 = 1;
+const VERSION_WITH_CHARGES: u8 = 2;
 
 // The tenant's bundle and the operator's baseline, in both passes of a call that is replaced.
 const _: () = assert!(4 * ACROSS_PER_TOOL_MAX <= ACCUMULATIONS_MAX);

@@ -68,6 +68,7 @@ pub use execution::is_void;
 pub use holds::{holds_on, is_held};
 pub use idle_runs::run_digest;
 pub use keys::recorded_keyring;
+pub(crate) use policy::active_bundle;
 pub(crate) use policy::environments;
 pub use precompile::{check_offer, policy_tenant, precompile};
 pub use quotas::{EffectiveLimits, default_limits, effective_limits};

@@ -3,7 +3,7 @@
 
 use assent_ledger::ids::{TenantId, Time};
 
-use crate::bundle::{DeniedCall, Limits};
+use crate::bundle::{DeniedCall, FACT_REASON, Limits};
 use crate::command::CallContext;
 use crate::event::{CONTEXT_ROLE, DETAIL_ROLE, END_USER_ROLE, INPUT_ROLE, PolicyDecision, PolicyDetail};
 use crate::limits::{REFUSAL_MICROS, REPEATS_CEILING_FACTOR};
@@ -16,6 +16,9 @@ use crate::verdict::Verdict;
 
 /// Most bytes of the reasons that were recorded with a decision that are repeated.
 const REASONS_BYTES_MAX: usize = 1_024;
+
+/// What the recorded reason of a budget starts with.
+pub(crate) const BUDGET_REASON: &str = "the budget ";
 
 /// A decision whose verdict is deny, with what its entry says besides.
 pub struct Denial<'a> {
@@ -60,7 +63,18 @@ impl Denial<'_> {
             rules: self.decision.rules.as_ref().map(|rules| rules.shown.as_slice()).unwrap_or_default(),
         };
         let limits = bundle.as_ref().map(|bundle| bundle.limits()).unwrap_or_default();
-        let mut said: Vec<String> = call.detail().into_iter().collect();
+        let is_own = |reason: &mut String| {
+            (has(ReasonCode::FactMissing) && reason.starts_with(FACT_REASON))
+                || ((has(ReasonCode::BudgetExceeded) || has(ReasonCode::FactMissing))
+                    && reason.starts_with(BUDGET_REASON))
+        };
+        let mut said: Vec<String> = reasons.extract_if(.., is_own).collect();
+        // A rule that lacks a fact has not judged the call, and a budget's own reason is more precise than the list of all.
+        let explained =
+            [ReasonCode::FactMissing, ReasonCode::BudgetExceeded, ReasonCode::NoMatchingRule, ReasonCode::RuleDenied];
+        if said.is_empty() || !codes.iter().all(|code| explained.contains(code)) {
+            said.extend(call.detail());
+        }
         if !has(ReasonCode::RegoDenied) {
             // What Rego said about a vote that did not deny is not why the call was denied. A sequence is recorded last.
             let is_named = has(ReasonCode::BehaviourSequence) && Rules::of(version_in_force(state)).sequences_are_named;

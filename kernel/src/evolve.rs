@@ -6,12 +6,16 @@ mod approvals;
 mod budgets;
 mod conditions;
 mod control;
+mod counters;
 mod counts;
 mod credentials;
 mod decided;
+mod derived;
 mod entry;
 mod execution;
 mod expiry;
+mod fact_tables;
+mod facts;
 mod grants;
 mod ledger;
 mod memory;
@@ -66,7 +70,7 @@ pub(crate) fn evolve_read(state: &mut impl StateWrite, at: &EntryFacts, event: &
             grants::stopped(state, at, tenant, &body.subject);
         }
         EventBody::BundleOffered(body) => tenant::bundle_offered(state, at, event, body),
-        EventBody::BundleActivated(body) => tenant::bundle_activated(state, tenant, body),
+        EventBody::BundleActivated(body) => tenant::bundle_activated(state, at, tenant, body),
         EventBody::RunOpened(body) => tenant::run_opened(state, at, event, body),
         EventBody::RunClosed(body) => {
             tenant::run_closed(state, at, event, body);
@@ -139,6 +143,7 @@ pub(crate) fn payload_erased(state: &mut impl StateWrite, tenant: &TenantId, bod
     pending_calls::payload_erased(state, tenant, body.commitment);
     suspension::payload_erased(state, body.entry);
     conditions::erased(state, tenant, (body.entry, body.commitment));
+    derived::payload_erased(state, tenant, body.entry);
     salted_keys::erased(state, tenant, &body.commitment);
 }
 

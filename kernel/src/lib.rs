@@ -8,10 +8,12 @@
 
 pub mod accumulator;
 pub mod bundle;
+mod calendar;
 pub mod charge;
 mod classes;
 pub mod codec;
 pub mod command;
+pub mod counters;
 pub mod counting;
 pub mod dare;
 pub mod decide;
@@ -19,6 +21,7 @@ pub mod denial;
 pub mod event;
 pub mod evolve;
 pub mod expiry;
+mod facts;
 pub mod idempotency;
 pub mod limits;
 pub mod machine;

@@ -99,6 +99,32 @@ pub const PATH_ROOT_BYTES_MAX: usize = 1_024;
 pub const CLAIMS_MAX: usize = 16;
 /// Most budgets or rates that one call is charged to.
 pub const BUDGETS_PER_CALL_MAX: usize = 32;
+/// Most bytes of a budget's key.
+pub const COUNTER_KEY_BYTES_MAX: usize = 256;
+/// The records over which the keys of one budget are spread.
+pub const COUNTER_SHARDS: u16 = 1_024;
+/// Most live keys in one of them. With 100,000 keys, no shard is likely to be full.
+pub const SHARD_COUNTERS_MAX: usize = 160;
+/// Most parts of a window that one counter distinguishes.
+pub const COUNTER_SLOTS_MAX: usize = 32;
+/// Most facts that a bundle defines.
+pub const FACT_TABLES_MAX: usize = 64;
+/// Most tables of a run, over all environments.
+pub const RUN_FACT_TABLES_MAX: usize = 2 * FACT_TABLES_MAX;
+/// Most bytes of a run's facts.
+pub const FACT_BYTES_MAX: usize = 64 << 10;
+/// Most bytes of a fact's key.
+pub const FACT_KEY_BYTES_MAX: usize = 256;
+/// Most clauses of a run's calls that wait for an outcome.
+pub const RUNNING_FACT_CALLS_MAX: usize = 256;
+/// Most rows that a decision lists as relied on. Beyond that it relies on whole tables.
+pub const FACT_READS_MAX: usize = 256;
+/// How long a run keeps a fact or a user's message.
+pub const FACT_LIFE_MICROS: u64 = 30 * DAY_MICROS;
+/// Most bytes of an output that facts and usage are read from.
+pub const RESULT_BYTES_MAX: usize = 256 << 10;
+/// Most bytes of the user's words that a run keeps.
+pub const USER_INPUT_BYTES_MAX: usize = 64 << 10;
 /// Most obligations of one decision, and most parameters of one obligation.
 pub const OBLIGATIONS_MAX: usize = 16;
 /// Most bytes that a live run takes in the state, in keys and records, with everything that is counted in it. Decisions that wait to be

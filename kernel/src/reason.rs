@@ -109,6 +109,7 @@ reason_codes! {
     ContractViolated = 300, "CONTRACT_VIOLATED", "a hard contract rule is violated";
     ContractRatioLow = 301, "CONTRACT_RATIO_LOW", "the fraction of satisfied contract predicates is below a soft rule's threshold";
     BaselineDenied = 305, "BASELINE_DENIED", "the operator's baseline denies the call";
+    FactMissing = 308, "FACT_MISSING", "the policy needs a fact that the run has not looked up, or that is incomplete";
     RuleDenied = 310, "RULE_DENIED", "a policy rule denies the call";
     RegoDenied = 315, "REGO_DENIED", "the Rego policy denies the call";
     RegoUndefined = 316, "REGO_UNDEFINED", "the Rego policy returns no decision for the call";
@@ -164,7 +165,8 @@ impl ReasonCode {
     /// Whether a denial for this reason is a strike against its run: what was tried lacked a capability, or was forbidden by policy, for
     /// its behaviour, or by the memory firewall. That something is used up, gone or broken says nothing about who asks.
     pub const fn is_strike(self) -> bool {
-        (matches!(self.number(), 200..=209 | 300..=499) && !matches!(self, ReasonCode::PolicyBudget))
+        (matches!(self.number(), 200..=209 | 300..=499)
+            && !matches!(self, ReasonCode::PolicyBudget | ReasonCode::FactMissing))
             || matches!(self, ReasonCode::MemoryAcl | ReasonCode::MemoryTainted | ReasonCode::MemoryClassification)
     }
 
@@ -240,9 +242,9 @@ mod tests {
         let frozen = [
             100, 105, 110, 111, 112, 113, 120, 121, 122, 123, 124, 130, 131, 132, 133, 134, 140, 150, 151, 160, 161,
             170, 171, 172, 173, 174, 175, 180, 181, 182, 183, 184, 190, 191, 192, 193, 194, 195, 196, 197, 198, 199,
-            200, 201, 202, 203, 204, 205, 206, 207, 208, 210, 211, 220, 221, 300, 301, 305, 310, 315, 316, 320, 330,
-            331, 335, 336, 400, 401, 402, 403, 404, 405, 500, 600, 601, 602, 603, 604, 605, 800, 801, 802, 803, 850,
-            851, 900, 901, 902, 903, 904, 905, 906, 907, 908, 909, 910, 911,
+            200, 201, 202, 203, 204, 205, 206, 207, 208, 210, 211, 220, 221, 300, 301, 305, 308, 310, 315, 316, 320,
+            330, 331, 335, 336, 400, 401, 402, 403, 404, 405, 500, 600, 601, 602, 603, 604, 605, 800, 801, 802, 803,
+            850, 851, 900, 901, 902, 903, 904, 905, 906, 907, 908, 909, 910, 911,
         ];
         assert!(ReasonCode::ALL.iter().map(|c| c.number()).eq(frozen));
     }

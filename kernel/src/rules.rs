@@ -207,6 +207,11 @@ impl Version {
         self.0 >= 13
     }
 
+    /// A bundle's tools can remember facts, and a condition can iterate over an object and compute an index.
+    pub(crate) const fn has_facts(self) -> bool {
+        self.0 >= 13
+    }
+
     /// A restore repeats lost restrictions with an operator's rights.
     pub(crate) const fn lets_restores_operate(self) -> bool {
         self.0 >= 13

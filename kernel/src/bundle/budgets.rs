@@ -3,12 +3,20 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use assent_ledger::ids::Time;
+
 use super::capability::SubjectPattern;
+use super::cel::Cel;
+use super::counter_terms::{self, CounterTerms};
 use super::error::{BundleErrorKind, Diagnostics, Position, nearest_hint};
 use super::fields::{Fields, count, name, names, one_or_many, text};
 use super::limits::BUDGETS_MAX;
+use super::pattern::Patterns;
+use super::settings::ApprovalSettings;
 use super::source::{Node, NodeKind};
+use super::spelling::{self, SpellingsBuilder};
 use super::tool::Tool;
+use crate::calendar::Zone;
 use crate::charge::{Period, RATE_CALLS_MAX, RATE_SECONDS_MAX, RateTerms, Scope, Unit};
 
 /// Most names in one `match`.
@@ -28,8 +36,9 @@ pub struct Budget {
     pub unit: Unit,
     /// The most that can be used.
     pub limit: u64,
-    /// After what time it is full again.
+    /// After what time it is full again; [`Period::Ever`] for a weekly or rolling window.
     pub period: Period,
+    terms: Option<Box<CounterTerms>>,
     charged: Charged,
 }
 
@@ -58,6 +67,36 @@ struct Charged {
 }
 
 impl Budget {
+    /// Its terms, if it has an amount, a key or a window of its own, or escalates.
+    pub(crate) fn counter_terms(&self) -> Option<&CounterTerms> {
+        self.terms.as_deref()
+    }
+
+    /// The end of its current [`Budget::period`].
+    pub(crate) fn period_end(&self, now: Time) -> Option<Time> {
+        Zone::default().end_of(counter_terms::calendar_unit(self.period)?, now)
+    }
+
+    /// Its `amount` and `key`.
+    pub(super) fn expressions(&self) -> impl Iterator<Item = &Cel> {
+        self.terms.iter().flat_map(|terms| terms.amount.iter().chain(&terms.key))
+    }
+
+    /// Adds the argument names that its expressions use.
+    pub(super) fn add_spellings(&self, builder: &mut SpellingsBuilder) {
+        let set = |names: &Vec<Arc<str>>| names.iter().cloned().collect();
+        let Charged { classes, actions, tools, .. } = &self.charged;
+        for expression in self.expressions() {
+            let tools = tools.as_ref().map(|tools| tools.iter().map(|(_, name)| name.clone()).collect());
+            builder.set_scope(spelling::Scope {
+                tools,
+                classes: classes.as_ref().map(set),
+                actions: actions.as_ref().map(set),
+            });
+            expression.add_spellings(builder);
+        }
+    }
+
     /// Where it is written.
     pub(super) const fn at(&self) -> Position {
         self.at
@@ -122,14 +161,17 @@ impl Charged {
 }
 
 /// Reads one item of `budgets`.
-pub(super) fn read_budget(node: &Node, d: &mut Diagnostics) -> Option<Budget> {
-    let known = ["id", "description", "scope", "unit", "limit", "per", "match"];
+fn read_budget(node: &Node, shared: (&mut Patterns, &ApprovalSettings), d: &mut Diagnostics) -> Option<Budget> {
+    let known = [&["id", "description", "scope", "unit", "limit", "per", "match"][..], &counter_terms::KEYS].concat();
     let fields = Fields::open(node, "a budget", &known, &[], d)?;
     describe(&fields, d);
     let id = fields.required("id", d).and_then(|node| name(node, "a budget's id", d));
-    let scope = read_scope(&fields, d);
+    // A customer's budget is the same whichever agent serves them.
+    let is_shared = fields.get("key").is_some() && fields.get("scope").is_none();
+    let scope = if is_shared { Some(Scope::Tenant) } else { read_scope(&fields, d) };
     let unit = choice(&fields, "unit", Unit::Calls, Unit::from_name, &Unit::ALL.map(Unit::name), d);
-    let period = choice(&fields, "per", Period::Ever, Period::from_name, &Period::ALL.map(Period::name), d);
+    let from_name = |name: &str| Period::from_name(name).or(counter_terms::is_weekly(&fields).then_some(Period::Ever));
+    let period = choice(&fields, "per", Period::Ever, from_name, &["run", "hour", "day", "week", "month", "ever"], d);
     let limit = fields.required("limit", d).and_then(|node| count(node, "limit", LIMIT_MAX, d));
     let charged = fields.get("match").map_or(Some(Charged::default()), |node| Charged::read(node, d));
     let (mut scope, period) = (scope?, period?);
@@ -140,7 +182,8 @@ pub(super) fn read_budget(node: &Node, d: &mut Diagnostics) -> Option<Budget> {
         }
         scope = Scope::Run;
     }
-    Some(Budget { at: node.at, id: id?, scope, unit: unit?, limit: limit?, period, charged: charged? })
+    let terms = CounterTerms::read(&fields, (unit?, period), shared, d).map(Box::new);
+    Some(Budget { at: node.at, id: id?, scope, unit: unit?, limit: limit?, period, terms, charged: charged? })
 }
 
 /// Reads one item of `rates`.
@@ -254,9 +297,16 @@ pub(super) fn positions(budgets: &[Budget], rates: &[Rate], tool: &Tool) -> (Vec
 }
 
 /// Reads both sections.
-pub(super) fn read(fields: &Fields<'_>, d: &mut Diagnostics) -> (Vec<Budget>, Vec<Rate>) {
-    let budgets: Vec<Budget> =
-        fields.items("budgets", BUDGETS_MAX, d).iter().filter_map(|item| read_budget(item, d)).collect();
+pub(super) fn read(
+    fields: &Fields<'_>,
+    (patterns, approvals): (&mut Patterns, &ApprovalSettings),
+    d: &mut Diagnostics,
+) -> (Vec<Budget>, Vec<Rate>) {
+    let budgets: Vec<Budget> = fields
+        .items("budgets", BUDGETS_MAX, d)
+        .iter()
+        .filter_map(|item| read_budget(item, (patterns, approvals), d))
+        .collect();
     let rates: Vec<Rate> = fields.items("rates", BUDGETS_MAX, d).iter().filter_map(|item| read_rate(item, d)).collect();
     unique(budgets.iter().map(|budget| (&budget.id, budget.at)), "budget", d);
     unique(rates.iter().map(|rate| (&rate.id, rate.at)), "rate", d);

@@ -17,6 +17,7 @@ use super::names::{check_ids, check_tool_names};
 use super::pattern::{Patterns, SharedPatterns};
 use super::rego::RegoPolicy;
 use super::rego::section::{self, Files};
+use super::remember::BundleFacts;
 use super::rules::Rule;
 use super::settings::{ApprovalSettings, LeaseSettings};
 use super::sieve::Sieve;
@@ -24,7 +25,7 @@ use super::source::{self, Node};
 use super::spelling::Spellings;
 use super::tool::Tool;
 use super::undeclared::Undeclared;
-use super::{behaviour, budgets, counted, lint, memory, opa, orchestration};
+use super::{behaviour, budgets, counted, lint, memory, opa, orchestration, short};
 use crate::state::bounds::BUNDLE_COUNTED_BYTES_MAX;
 
 /// Compiles a bundle's YAML source with the meaning of the newest kernel version, or says everything that is wrong with it, in order of
@@ -97,7 +98,8 @@ pub fn check(source: &[u8]) -> (Vec<BundleError>, Vec<Lint>) {
 }
 
 /// The sections of a bundle.
-const KNOWN: [&str; 19] = [
+const KNOWN: [&str; 21] = [
+    "form",
     "name",
     "version",
     "description",
@@ -117,6 +119,7 @@ const KNOWN: [&str; 19] = [
     "orchestration",
     "leases",
     "approvals",
+    "user_input",
 ];
 /// The sections that an operator's baseline can have.
 const IN_BASELINE: [&str; 7] = ["name", "version", "description", "tools", "contract", "rules", "rego"];
@@ -124,7 +127,8 @@ const IN_BASELINE: [&str; 7] = ["name", "version", "description", "tools", "cont
 const LATER: [&str; 3] = ["obligations", "layers", "taint"];
 
 fn read_bundle(root: &Node, source: &[u8], files: &Files, d: &mut Diagnostics) -> Option<CompiledBundle> {
-    let fields = Fields::open(root, "a bundle", &KNOWN, &LATER, d)?;
+    let root = short::expand(root, d);
+    let fields = Fields::open(&root, "a bundle", &KNOWN, &LATER, d)?;
     let name = fields.required("name", d).and_then(|node| text(node, "name", d)).map(str::to_owned);
     let version = fields.required("version", d).and_then(|node| text(node, "version", d)).map(str::to_owned);
     let _ = fields.get("description").and_then(|node| text(node, "description", d));
@@ -157,7 +161,7 @@ fn read_bundle(root: &Node, source: &[u8], files: &Files, d: &mut Diagnostics) -
     check_ids(&contracts, &rules, d);
     check_tool_names(&tools, &contracts, &rules, d);
     orchestration::check_tool_names(&orchestration, &tools, d);
-    let (budgets, mut rates) = budgets::read(&fields, d);
+    let (budgets, mut rates) = budgets::read(&fields, (&mut patterns, &approvals), d);
     rates.extend(budgets::of_capabilities(fields.items("principals", PRINCIPALS_MAX, &mut Diagnostics::default()), d));
     budgets::check_tool_names(&budgets, &rates, &tools, d);
     // The sort is stable: within a layer and a priority the position in the source decides.
@@ -170,8 +174,9 @@ fn read_bundle(root: &Node, source: &[u8], files: &Files, d: &mut Diagnostics) -
         pattern_bytes: patterns.bytes() + rego.as_ref().map_or(0, RegoPolicy::pattern_bytes),
         observe,
         observe_unknown,
+        spellings: Spellings::of_policy(&rules, &contracts, &principals, &budgets),
+        facts: read_facts(&fields, &tools, (&rules, &budgets), d),
         tools,
-        spellings: Spellings::of_policy(&rules, &contracts, &principals),
         principals,
         contracts,
         sieve: Sieve::of(&rules),
@@ -195,6 +200,22 @@ fn read_bundle(root: &Node, source: &[u8], files: &Files, d: &mut Diagnostics) -
     bundle.undeclared = Undeclared::of(&bundle.contracts, &bundle.rules, bundle.rego.as_ref());
     counted::check(&bundle, BUNDLE_COUNTED_BYTES_MAX, 0, d);
     Some(bundle)
+}
+
+/// The bundle's facts, after checking each use of them.
+fn read_facts(
+    fields: &Fields<'_>,
+    tools: &BTreeMap<Arc<str>, Tool>,
+    (rules, budgets): (&[Rule], &[budgets::Budget]),
+    d: &mut Diagnostics,
+) -> BundleFacts {
+    let mut facts = BundleFacts::read(fields, tools, d);
+    let of_rules = rules.iter().filter_map(|rule| Some((rule.condition.as_ref()?, rule.at)));
+    let of_budgets = budgets.iter().flat_map(|budget| budget.expressions().map(|expression| (expression, budget.at())));
+    for (expression, at) in of_rules.chain(of_budgets) {
+        facts.first_use = facts.first_use.or(facts.check_reads(expression, at, d).then_some(at));
+    }
+    facts
 }
 
 /// Sections that are there and would say nothing in an operator's baseline.

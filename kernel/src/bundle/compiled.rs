@@ -18,6 +18,7 @@ use super::meaning::Meaning;
 use super::memory::{MemorySpace, MemorySpaces};
 use super::orchestration::{Adjustment, OrchestrationRule};
 use super::rego::RegoPolicy;
+use super::remember::BundleFacts;
 use super::rules::Rule;
 use super::settings::{ApprovalSettings, LeaseSettings};
 use super::sieve::{Answers, Sieve};
@@ -50,6 +51,7 @@ pub struct CompiledBundle {
     pub(super) budgets: Vec<Budget>,
     pub(super) rates: Vec<Rate>,
     pub(super) rego: Option<RegoPolicy>,
+    pub(super) facts: BundleFacts,
     pub(super) memory: MemorySpaces,
     pub(super) behaviour: Vec<Behaviour>,
     pub(super) limits: Limits,
@@ -135,6 +137,11 @@ impl CompiledBundle {
     /// On which terms people are asked.
     pub const fn approvals(&self) -> &ApprovalSettings {
         &self.approvals
+    }
+
+    /// Whether every approval needs signed votes.
+    pub(crate) fn demands_signatures_for_all(&self) -> bool {
+        self.approvals.signed == Some(true)
     }
 
     /// The capabilities of a subject: of its own name first, then of its prefixes, the longest first.

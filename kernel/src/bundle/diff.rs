@@ -88,6 +88,7 @@ impl Parts {
         let mut d = Diagnostics::default();
         let opened = opa::open(source, d.meaning)?;
         let root = source::parse(&opened.yaml, &mut d).ok_or(d.errors)?;
+        let root = super::short::expand(&root, &mut Diagnostics::default());
         let mut sections: BTreeMap<&'static str, BTreeMap<String, Item>> =
             NAMED.iter().map(|(section, _)| (*section, BTreeMap::new())).collect();
         let mut capabilities = BTreeMap::new();
@@ -126,7 +127,7 @@ impl Parts {
 }
 
 /// Keys whose mappings have names of the author's own, which are not spelt in two ways.
-const USER_KEYS: [&str; 5] = ["parameters", "inputs", "schema", "set", "params"];
+const USER_KEYS: [&str; 6] = ["remember", "parameters", "inputs", "schema", "set", "params"];
 
 /// Capabilities have no names: they are told apart by subject, class and actions, and by their place among equal ones.
 fn read_capabilities(subject: &str, principal: &Node, out: &mut BTreeMap<String, Item>) {
@@ -226,7 +227,7 @@ fn snake(key: &str) -> String {
 }
 
 /// What a node says: numbers by value, mappings in order of their keys.
-fn bytes(node: &Node, own_keys: bool) -> Vec<u8> {
+pub(super) fn bytes(node: &Node, own_keys: bool) -> Vec<u8> {
     let mut out = Vec::new();
     write(node, own_keys, &mut out);
     out

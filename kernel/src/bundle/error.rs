@@ -3,6 +3,7 @@
 use core::fmt;
 
 use super::meaning::Meaning;
+use crate::calendar::Zone;
 
 /// A place in the source: both count from 1, columns in characters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
@@ -98,6 +99,8 @@ pub enum LintKind {
     UnknownReference = 12,
     /// Rego or data that is always undefined, or that OPA reads differently.
     RegoDifference = 13,
+    /// A budget's key or a fact that an agent can choose, so that the limit or the rule does not bind it.
+    CallerControlled = 14,
 }
 
 /// Something in a bundle that loads but probably does not mean what it says.
@@ -128,11 +131,21 @@ pub(super) struct Diagnostics {
     pub(super) shared: Option<super::SharedPatterns>,
     /// The kernel version that its newest key needs, if that is 13 or later.
     pub(super) since: u32,
+    /// The time zones that were read, by their names in lower case, so that all uses share one copy of the rules.
+    pub(super) zones: std::collections::BTreeMap<String, Zone>,
     pub(super) errors: Vec<BundleError>,
     pub(super) lints: Vec<Lint>,
 }
 
 impl Diagnostics {
+    pub(super) const ZONE_HINT: &str = "use a name from the IANA database, such as Europe/Berlin or America/New_York";
+
+    pub(super) fn zone(&mut self, name: &str) -> Option<Zone> {
+        let name = name.to_ascii_lowercase();
+        let zone = self.zones.get(&name).cloned().or_else(|| Zone::named(&name))?;
+        Some(self.zones.entry(name).or_insert(zone).clone())
+    }
+
     pub(super) fn of(meaning: Meaning) -> Diagnostics {
         Diagnostics { meaning, ..Diagnostics::default() }
     }

@@ -5,6 +5,7 @@ use super::combine::Votes;
 use super::compiled::CompiledBundle;
 use super::condition::Scratch;
 use super::facts::{Facts, NoFacts};
+use super::knowledge::{Assumptions, Knowledge, WithTables};
 use super::layers::{RuntimeRules, contract_votes, rule_vote};
 use super::meaning::Meaning;
 use super::outcome::Outcome;
@@ -34,8 +35,28 @@ impl CompiledBundle {
         baseline: Option<&CompiledBundle>,
         runtime: Option<&RuntimeRules>,
     ) -> Outcome {
+        self.evaluate_assuming(call, facts, (baseline, runtime), &Assumptions::default())
+    }
+
+    /// Full budgets for a call in a run that knows what is assumed.
+    pub(super) fn work_assuming(&self, assumed: &Assumptions) -> Work {
+        let mut work = Work::default();
+        if self.uses_facts() || !assumed.user_input.is_empty() {
+            work.knowledge = Knowledge::assumed(self, assumed);
+        }
+        work
+    }
+
+    /// [`CompiledBundle::evaluate_layered`] in a run that knows what is assumed.
+    pub fn evaluate_assuming(
+        &self,
+        call: &Call<'_>,
+        facts: &impl Facts,
+        (baseline, runtime): (Option<&CompiledBundle>, Option<&RuntimeRules>),
+        assumed: &Assumptions,
+    ) -> Outcome {
         let situation = facts.situation();
-        let work = Work::default();
+        let work = self.work_assuming(assumed);
         let subject = situation.authority.unwrap_or(call.subject);
         if let Err(code) = self.principals.check(subject, (call.tool, call.args), situation.leased, &work) {
             return Outcome::deny(code);
@@ -77,10 +98,15 @@ impl CompiledBundle {
         if !matched && self.rules.iter().any(|rule| !rule.shadow) {
             votes.deny(ReasonCode::NoMatchingRule);
         }
-        self.rego_votes(&own, facts, work, &mut votes);
+        match work.knowledge.for_rego(call.tool) {
+            Some(tables) => self.rego_votes(&own, &WithTables::of(facts, call.tool, &tables), work, &mut votes),
+            None => votes.deny(ReasonCode::FactMissing),
+        }
         if work.is_exhausted() {
             votes.deny(ReasonCode::PolicyBudget);
         }
-        votes.outcome()
+        let mut outcome = votes.outcome();
+        work.knowledge.advise_votes((self, call.tool), &mut outcome);
+        outcome
     }
 }

@@ -5,6 +5,7 @@ use super::compiled::CompiledBundle;
 use super::condition::Scratch;
 use super::contract::Contract;
 use super::facts::Facts;
+use super::knowledge::{Assumptions, WithTables};
 use super::layers::RuntimeRules;
 use super::work::Work;
 use crate::verdict::Verdict;
@@ -18,6 +19,17 @@ impl CompiledBundle {
         facts: &impl Facts,
         baseline: Option<&CompiledBundle>,
         runtime: Option<&RuntimeRules>,
+    ) -> Vec<String> {
+        self.explain_assuming(call, facts, (baseline, runtime), &Assumptions::default())
+    }
+
+    /// [`CompiledBundle::explain`] in a run that knows what is assumed.
+    pub fn explain_assuming(
+        &self,
+        call: &Call<'_>,
+        facts: &impl Facts,
+        (baseline, runtime): (Option<&CompiledBundle>, Option<&RuntimeRules>),
+        assumed: &Assumptions,
     ) -> Vec<String> {
         let args = self.meaning.arguments(call.args);
         let call = &Call { args: &args, ..*call };
@@ -35,13 +47,15 @@ impl CompiledBundle {
                 adjustment.values().map(|(knob, value)| format!("{} {value}", knob.name())).collect();
             lines.push(format!("orchestration: {} ({})", adjustment.rules().join(", "), values.join(", ")));
         }
-        let outcome = self.evaluate_layered(call, facts, baseline, runtime);
+        let outcome = self.evaluate_assuming(call, facts, (baseline, runtime), assumed);
         if !outcome.codes.iter().any(|code| code.is_structural()) {
             for contract in call.tool.contracts.iter().filter_map(|position| at(&self.contracts, *position)) {
                 lines.push(explain_contract(contract, call, facts));
             }
-            self.explain_rules(call, facts, runtime, &mut lines);
-            lines.extend(self.explain_rego(call, facts));
+            self.explain_rules(call, facts, (runtime, assumed), &mut lines);
+            let tables = self.work_assuming(assumed).knowledge.for_rego(call.tool).unwrap_or_default();
+            lines.extend(self.explain_rego(call, &WithTables::of(facts, call.tool, &tables)));
+            lines.extend(outcome.reasons.iter().filter(|reason| reason.starts_with(super::FACT_REASON)).cloned());
         }
         if let Some(need) = &outcome.approval {
             let roles = if need.roles.is_empty() { "any approver".to_owned() } else { need.roles.join(", ") };
@@ -60,28 +74,38 @@ impl CompiledBundle {
         &self,
         call: &Call<'_>,
         facts: &impl Facts,
-        runtime: Option<&RuntimeRules>,
+        (runtime, assumed): (Option<&RuntimeRules>, &Assumptions),
         lines: &mut Vec<String>,
     ) {
         let first = runtime.map_or(&[][..], |runtime| &runtime.rules).iter().filter(|rule| rule.concerns(call.tool));
         let own = call.tool.rules.iter().filter_map(|position| at(&self.rules, *position));
         for rule in first.chain(own) {
             let (id, line) = (&rule.id, rule.at.line);
-            let work = Work::default();
+            let work = self.work_assuming(assumed);
+            let failing = || {
+                let mut rest = rule.clone();
+                let condition = rest.condition.take()?;
+                rest.matches(call, &facts.situation(), &Scratch::new(&Work::default())).ok().filter(|fits| *fits)?;
+                condition.failing_part(call, &facts.situation(), &self.work_assuming(assumed))
+            };
+            let failing = || failing().map(|part| format!("  {part}"));
             let matched = rule.matches(call, &facts.situation(), &Scratch::new(&work));
             let (does, verdict) = match matched {
                 _ if work.is_exhausted() => ("exhausts the work budget", Verdict::Deny),
                 Ok(false) => {
                     lines.push(format!("rule {id} (line {line}): does not match"));
+                    lines.extend(failing());
                     continue;
                 }
                 Ok(true) => ("matches", rule.verdict),
                 Err(_) => ("its condition fails", Verdict::Deny),
             };
-            if rule.shadow {
-                lines.push(format!("rule {id} (line {line}): {does}, would decide {verdict} (shadow rule)"));
-            } else {
-                lines.push(format!("rule {id} (line {line}): {does}, decides {verdict}"));
+            lines.push(match rule.shadow {
+                true => format!("rule {id} (line {line}): {does}, would decide {verdict} (shadow rule)"),
+                false => format!("rule {id} (line {line}): {does}, decides {verdict}"),
+            });
+            lines.extend(matched.err().and_then(|_| failing()));
+            if !rule.shadow {
                 return;
             }
         }

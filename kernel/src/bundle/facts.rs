@@ -112,6 +112,11 @@ pub trait Facts {
         true
     }
 
+    /// Rego's `input.facts`, if the call's tool lists any.
+    fn tables(&self) -> Option<&Object> {
+        None
+    }
+
     /// Whether the votes of [`Situation::granted`] had to be signed.
     fn votes_are_signed(&self) -> bool {
         false

@@ -41,6 +41,8 @@ pub struct RuntimeRules {
     pub(super) spellings: Spellings,
     /// The kernel version that its newest key needs, if that is 13 or later.
     pub(crate) since: u32,
+    /// Whether a rule reads facts or the user's words.
+    pub(crate) uses_facts: bool,
     lints: Vec<Lint>,
     pattern_bytes: usize,
 }
@@ -146,19 +148,22 @@ fn compile_layer(
     check_ids(&[], &rules, &mut d);
     signatures::refuse_in_layer(&rules, &mut d);
     check_tool_names(&bundle.tools, &[], &rules, &mut d);
+    let conditions = rules.iter().filter_map(|rule| Some((rule.condition.as_ref()?, rule.at)));
+    let uses_facts = conditions.filter(|(condition, at)| bundle.facts.check_reads(condition, *at, &mut d)).count() > 0;
     d.errors.sort_by_key(|error| (error.line, error.column));
     if !d.errors.is_empty() {
         return Err(d.errors);
     }
     rules.sort_by_key(|rule| rule.priority);
     d.lints.sort_by_key(|lint| (lint.line, lint.column, lint.kind));
-    let spellings = Spellings::of_policy(&rules, &[], &Principals::default());
+    let spellings = Spellings::of_policy(&rules, &[], &Principals::default(), &[]);
     Ok(RuntimeRules {
         hash: runtime_hash(source),
         meaning: bundle.meaning,
         rules,
         spellings,
         since: d.since,
+        uses_facts,
         lints: d.lints,
         pattern_bytes: patterns.bytes(),
     })
@@ -213,6 +218,11 @@ impl CompiledBundle {
             let message = format!("`{section}` has no effect in an operator's baseline");
             let hint = "a baseline supports tools, contract, rules and rego; other sections belong in tenants' bundles";
             d.error_hint(*at, BundleErrorKind::InvalidValue, message, hint);
+        }
+        if let Some(at) = self.facts.first_use {
+            let message =
+                "an operator's baseline cannot use facts, `usage` or `said`, because tenants control what they say";
+            d.error(at, BundleErrorKind::InvalidValue, message);
         }
         signatures::refuse_in_layer(&self.rules, &mut d);
         counted::check(self, BASELINE_COUNTED_BYTES_MAX, BASELINE_PREFIX.len(), &mut d);

@@ -4,6 +4,12 @@
 pub const SOURCE_BYTES_MAX: usize = 1 << 20;
 /// Most steps that all conditions of one decision take together.
 pub const CONDITION_STEPS_MAX: u32 = 10_000;
+/// Most steps that a tool's `remember` takes for one outcome.
+pub const EXTRACTION_STEPS_MAX: u32 = 40_000;
+/// Most items of a tool's `remember`, `forget` and `rego_facts`, each.
+pub const FACT_CLAUSES_MAX: usize = 16;
+/// Most members of a remembered value.
+pub const FACT_MEMBERS_MAX: usize = 32;
 /// Deepest nesting of the source's lists and mappings.
 pub const DEPTH_MAX: usize = 24;
 /// Most nodes (scalars, lists, mappings) in the source.

@@ -28,6 +28,7 @@ pub(super) fn lint(bundle: &CompiledBundle, d: &mut Diagnostics) {
         redactions(&rule.id, &rule.obligations, rule.at, d);
     }
     unreachable(bundle, d);
+    super::lint_limits::lint(bundle, d);
 }
 
 fn capabilities(bundle: &CompiledBundle, tools: &[&Tool], d: &mut Diagnostics) {

@@ -67,6 +67,11 @@ impl Meaning {
     }
 }
 
+/// A text in the normal form in which new bundles compare it.
+pub(crate) fn compared_text(text: &str) -> Cow<'_, str> {
+    Meaning::Second.text(text)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -20,6 +20,7 @@ use super::select::Selector;
 use super::source::{Node, NodeKind};
 use super::taint_sources::TaintSources;
 use super::tool::Tool;
+use super::work::Work;
 use crate::reason::ReasonCode;
 use crate::taint::TaintSource;
 use crate::verdict::Verdict;
@@ -125,9 +126,25 @@ impl Rule {
             parameter.conditions.iter().all(|condition| odd_matches(condition.check(value, memo)))
         });
         match &self.condition {
-            Some(condition) if fits => condition.holds(call, situation, memo.work),
+            Some(condition) if fits => {
+                memo.work.knowledge.muted(self.shadow, || self.meets(condition, call, situation, memo.work))
+            }
             _ => Ok(fits),
         }
+    }
+
+    /// Evaluates the rule's condition, and notes the missing facts that count against the caller.
+    fn meets(
+        &self,
+        condition: &Cel,
+        call: &Call<'_>,
+        situation: &Situation<'_>,
+        work: &Work,
+    ) -> Result<bool, ReasonCode> {
+        let held = condition.holds(call, situation, work, self.verdict == Verdict::Deny);
+        let is_unknown = held == Err(ReasonCode::FactMissing);
+        // Skipping a plain allow rule can only make the verdict stricter, and a later rule may still ask a person.
+        if is_unknown && self.verdict == Verdict::Allow && self.obligations.is_empty() { Ok(false) } else { held }
     }
 
     /// Whether the rule is about who acts. Nobody gets more by acting through another one, or for another one: who denies names one of them,
@@ -194,9 +211,6 @@ impl Rule {
         let obligations = fields.get("obligations").map(|node| read_obligations(node, d)).unwrap_or_default();
         let ((approval, signed), compute) = read_outcome(&fields, verdict, d);
         let condition = fields.get("condition").map(|node| Cel::read(node, patterns, d));
-        if condition.iter().flatten().any(Cel::reads_end_user) {
-            d.needs_version(13);
-        }
         let mut rule = Rule {
             at: node.at,
             id: id?,

@@ -9,7 +9,7 @@ use super::fields::{Fields, boolean, count, list, name, one_of};
 use super::limits::{APPROVAL_SECONDS_MAX, LEASE_CALLS_MAX, LEASE_SECONDS_MAX};
 use super::outcome::ApprovalNeed;
 use super::rules::Rule;
-use super::source::{Node, NodeKind};
+use super::source::Node;
 use crate::limits::{APPROVALS_PER_SUBJECT_MAX, APPROVED_TOKEN_MICROS, CHAIN_MAX, WAITING_CALLS_MAX};
 
 /// Most classes that a bundle can call risky.
@@ -215,22 +215,21 @@ impl ApprovalSettings {
 
     /// Gives the rules that do not say how long people may be waited for what the bundle says for all.
     pub(super) fn complete(&self, nodes: &[Node], rules: &mut [Rule]) {
-        let says = |node: &Node| {
-            let approval = member(node, "approval");
-            approval
-                .is_some_and(|node| ["expires_seconds", "expiresSeconds"].iter().any(|key| member(node, key).is_some()))
-        };
         let silent: std::collections::BTreeSet<_> =
-            nodes.iter().filter(|node| !says(node)).map(|node| node.at).collect();
+            nodes.iter().filter(|node| !has_expiry(node.member("approval"))).map(|node| node.at).collect();
         for rule in rules.iter_mut().filter(|rule| silent.contains(&rule.at)) {
             rule.approval.expires_seconds = self.expires_seconds;
         }
     }
+
+    /// The same for a budget's requirement, which was read from `written`.
+    pub(super) fn with_default_expiry(&self, written: Option<&Node>, need: ApprovalNeed) -> ApprovalNeed {
+        if has_expiry(written) { need } else { ApprovalNeed { expires_seconds: self.expires_seconds, ..need } }
+    }
 }
 
-fn member<'n>(node: &'n Node, wanted: &str) -> Option<&'n Node> {
-    let NodeKind::Map(members) = &node.kind else { return None };
-    members.iter().find(|(key, _)| key.text == wanted).map(|(_, node)| node)
+fn has_expiry(approval: Option<&Node>) -> bool {
+    approval.is_some_and(|node| ["expires_seconds", "expiresSeconds"].iter().any(|key| node.member(key).is_some()))
 }
 
 pub(super) fn positive(node: &Node, what: &str, max: u64, d: &mut Diagnostics) -> Option<u64> {

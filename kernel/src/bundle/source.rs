@@ -34,6 +34,12 @@ pub(super) struct Key {
 }
 
 impl Node {
+    /// The value under a key of a mapping.
+    pub(super) fn member(&self, name: &str) -> Option<&Node> {
+        let NodeKind::Map(members) = &self.kind else { return None };
+        members.iter().find(|(key, _)| key.text == name).map(|(_, node)| node)
+    }
+
     pub(super) fn type_name(&self) -> &'static str {
         match &self.kind {
             NodeKind::Scalar { .. } => match self.scalar_value() {

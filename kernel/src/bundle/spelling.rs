@@ -10,6 +10,7 @@ mod search;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::budgets::Budget;
 use super::capability::Principals;
 use super::compiled::CompiledBundle;
 use super::condition::Scratch;
@@ -63,10 +64,10 @@ enum Step {
 
 /// The tools for which a name is used. `None` does not restrict.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
-struct Scope {
-    tools: Option<BTreeSet<Arc<str>>>,
-    classes: Option<BTreeSet<Arc<str>>>,
-    actions: Option<BTreeSet<Arc<str>>>,
+pub(super) struct Scope {
+    pub(super) tools: Option<BTreeSet<Arc<str>>>,
+    pub(super) classes: Option<BTreeSet<Arc<str>>>,
+    pub(super) actions: Option<BTreeSet<Arc<str>>>,
 }
 
 impl Scope {
@@ -130,7 +131,7 @@ impl SpellingsBuilder {
         *to
     }
 
-    fn set_scope(&mut self, scope: Scope) {
+    pub(super) fn set_scope(&mut self, scope: Scope) {
         let next = self.scopes.len();
         self.scope = *self.scopes.entry(scope).or_insert(next);
     }
@@ -150,8 +151,13 @@ impl SpellingsBuilder {
 }
 
 impl Spellings {
-    /// The names that rules, contract rules and capabilities use. Shadow rules are never enforced, so their names do not count.
-    pub(super) fn of_policy(rules: &[Rule], contracts: &[Contract], principals: &Principals) -> Spellings {
+    /// The names that rules, contract rules, capabilities and budgets use. Shadow rules are never enforced, so their names do not count.
+    pub(super) fn of_policy(
+        rules: &[Rule],
+        contracts: &[Contract],
+        principals: &Principals,
+        budgets: &[Budget],
+    ) -> Spellings {
         let set = |names: &Vec<Arc<str>>| names.iter().cloned().collect();
         let tool_set = |tools: &Vec<(_, Arc<str>)>| tools.iter().map(|(_, name)| name.clone()).collect();
         let mut builder = SpellingsBuilder::new();
@@ -176,6 +182,7 @@ impl Spellings {
             builder.set_scope(Scope { tools: None, classes: Some([capability.class().into()].into()), actions });
             capability.constraints().add_spellings(&mut builder);
         }
+        budgets.iter().for_each(|budget| budget.add_spellings(&mut builder));
         builder.finish()
     }
 }

@@ -12,6 +12,7 @@ use super::fields::{Fields, boolean, count, list, name, names, number, one_of, t
 use super::inputs::{ArgumentError, Inputs};
 use super::meaning::Meaning;
 use super::pattern::Patterns;
+use super::remember::ToolFacts;
 use super::schema::Schema;
 use super::sensitivity::{Resource, by_default_patterns};
 use super::source::Node;
@@ -60,6 +61,7 @@ pub struct Tool {
     quarantine_safe: bool,
     cost: Usage,
     egress: Option<bool>,
+    pub(super) facts: ToolFacts,
     /// Positions of the rules that can match this tool, in the order they are asked.
     pub(super) rules: Arc<[u32]>,
     /// Positions of the contract rules for this tool.
@@ -235,6 +237,7 @@ impl Tool {
             quarantine_safe: false,
             cost: Usage::default(),
             egress: None,
+            facts: ToolFacts::default(),
             rules: Arc::from([]),
             contracts: Vec::new(),
             charged: (Vec::new(), Vec::new()),
@@ -243,7 +246,7 @@ impl Tool {
 
     /// Reads one item of `tools`.
     pub(super) fn read(node: &Node, patterns: &mut Patterns, d: &mut Diagnostics) -> Option<Tool> {
-        const KNOWN: [&str; 16] = [
+        const KNOWN: [&str; 20] = [
             "name",
             "description",
             "class",
@@ -260,6 +263,10 @@ impl Tool {
             "quarantine_safe",
             "cost",
             "egress",
+            "remember",
+            "forget",
+            "rego_facts",
+            "usage",
         ];
         let fields = Fields::open(node, "a tool", &KNOWN, &[], d)?;
         if let Some(node) = fields.get("description") {
@@ -301,6 +308,7 @@ impl Tool {
             quarantine_safe: flag("quarantine_safe", d).unwrap_or(false),
             cost: fields.get("cost").and_then(|node| read_cost(node, d)).unwrap_or_default(),
             egress: flag("egress", d),
+            facts: ToolFacts::read(&fields, patterns, d),
             rules: Arc::from([]),
             contracts: Vec::new(),
             charged: (Vec::new(), Vec::new()),
@@ -316,6 +324,7 @@ impl Tool {
             Accepts::Schema(schema) => schema.add_spellings(&mut builder),
         }
         self.resources.iter().for_each(|resource| builder.path(resource.selector.steps()));
+        self.facts.expressions().for_each(|expression| expression.add_spellings(&mut builder));
         builder.finish()
     }
 

@@ -6,12 +6,13 @@
 
 use core::cell::Cell;
 
+use super::knowledge::Knowledge;
 use super::limits::{CONDITION_STEPS_MAX, PATTERN_UNITS_PER_CALL_MAX};
 use super::path::Roots;
 use super::rego::limits::{BUDGET_DEFAULT as REGO_UNITS_PER_CALL_MAX, CROSS_CHECK_UNITS};
 use crate::rules::Version;
 
-/// The budgets of one decision, and the path roots that all its conditions share. The default is full and has no roots.
+/// The budgets of one decision, and the path roots and facts that all its conditions share. The default is full and has no roots.
 #[derive(Debug)]
 pub struct Work {
     /// Units that patterns may still take; nothing when there were not enough.
@@ -26,6 +27,10 @@ pub struct Work {
     pub(super) roots: Roots,
     /// Whether schemas and a lease's patterns have the limits of kernel version 13, as they do by default.
     pub(super) is_strict: bool,
+    /// Whether conditions iterate over objects and accept any whole number as an index, as they do from kernel version 13 on.
+    pub(super) has_facts: bool,
+    /// The facts that conditions read.
+    pub(crate) knowledge: Knowledge,
 }
 
 impl Default for Work {
@@ -38,6 +43,8 @@ impl Default for Work {
             rego_spent: Cell::new(0),
             roots: Roots::default(),
             is_strict: true,
+            has_facts: true,
+            knowledge: Knowledge::default(),
         }
     }
 }
@@ -50,7 +57,7 @@ impl Work {
 
     /// The same budgets with the limits of a kernel version.
     pub(crate) fn under(self, version: Version) -> Work {
-        Work { is_strict: version.bounds_command_cost(), ..self }
+        Work { is_strict: version.bounds_command_cost(), has_facts: version.has_facts(), ..self }
     }
 
     /// Pays for looking for a pattern. Once something could not be paid for, nothing can.

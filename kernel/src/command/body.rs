@@ -265,6 +265,7 @@ impl CommandBody {
                 return Conversation::SINCE;
             }
             CommandBody::Execution(asked) if asked.outcome() == Some(Completion::Suspended) => return 13,
+            CommandBody::Run(asked) if asked.records_user_input() => return 13,
             _ => {}
         }
         if let CommandBody::Control(control) = self

@@ -82,6 +82,10 @@ impl core::fmt::Debug for RunCommand {
 }
 
 impl RunCommand {
+    pub(super) const fn records_user_input(&self) -> bool {
+        matches!(self, RunCommand::RecordStep { kind: StepKind::UserInput, .. })
+    }
+
     /// The run that it is about.
     pub fn run_id(&self) -> &str {
         match self {

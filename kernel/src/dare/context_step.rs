@@ -36,7 +36,8 @@ pub(super) fn model(declared: Option<&[u8]>, source: Option<&str>) -> Json {
 
 /// A step that the agent recorded itself.
 pub(super) fn of_step(recorded: &Recorded, step: &RunStep, gone: &mut Gone, evidence: &impl Evidence) -> Members {
-    if step.kind == StepKind::Retrieval {
+    // DARE has no step for the user's input, which is context that the model received.
+    if matches!(step.kind, StepKind::Retrieval | StepKind::UserInput) {
         let hash = Json::digest(gone.digest(recorded, STEP_ROLE, HASHES, evidence));
         return retrieval(vec![hash], step.source.iter().map(|source| format!("step://{source}")).collect());
     }

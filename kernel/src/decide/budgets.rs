@@ -56,11 +56,7 @@ pub struct Charges {
 
 /// What a call would be charged to at this time under this bundle.
 pub fn charges(state: &impl StateRead, now: Time, bundle: &CompiledBundle, call: &ChargedCall<'_>) -> Charges {
-    let cost = call.tool.cost();
-    let usage = Usage {
-        tokens: call.usage.tokens.max(cost.tokens),
-        cost_micro_usd: call.usage.cost_micro_usd.max(cost.cost_micro_usd),
-    };
+    let (usage, acting) = (estimate(call.usage, call.tool), (call.run_id, call.subject, call.chain));
     let mut charges = Charges::default();
     let run = RunCounts { state, call, read: OnceCell::new() };
     for rate in bundle.rates_of(call.tool) {
@@ -68,14 +64,14 @@ pub fn charges(state: &impl StateRead, now: Time, bundle: &CompiledBundle, call:
             break;
         }
         let charged = |subject: &str| rate.charges(subject);
-        for_each_holder(call, rate.scope, charged, |holder| charge_rates(&run, now, rate, holder, &mut charges));
+        for_each_holder(acting, rate.scope, charged, |holder| charge_rates(&run, now, rate, holder, &mut charges));
     }
-    for budget in bundle.budgets_of(call.tool) {
+    for budget in bundle.budgets_of(call.tool).filter(|budget| budget.counter_terms().is_none()) {
         if is_full(&charges) {
             break;
         }
         let charged = |subject: &str| budget.charges(subject);
-        for_each_holder(call, budget.scope, charged, |holder| {
+        for_each_holder(acting, budget.scope, charged, |holder| {
             charge_budget(&run, now, budget, holder, usage, &mut charges);
         });
     }
@@ -85,6 +81,12 @@ pub fn charges(state: &impl StateRead, now: Time, bundle: &CompiledBundle, call:
         return Charges { exceeded: Some(ReasonCode::PolicyError), ..Charges::default() };
     }
     charges
+}
+
+/// What a call reserves: the caller's estimate, or the tool's declared cost if that is higher.
+pub(super) fn estimate(stated: Usage, tool: &Tool) -> Usage {
+    let cost = tool.cost();
+    Usage { tokens: stated.tokens.max(cost.tokens), cost_micro_usd: stated.cost_micro_usd.max(cost.cost_micro_usd) }
 }
 
 /// More than a leaf holds.
@@ -222,8 +224,13 @@ fn exceed(charges: &mut Charges, code: ReasonCode) {
 
 /// Whose budgets a call is charged to, each once and in the order of their texts: the run's, the tenant's, or those of the subject and of
 /// everybody on whose behalf it acts.
-fn for_each_holder(call: &ChargedCall<'_>, scope: Scope, charges: impl Fn(&str) -> bool, mut charge: impl FnMut(&str)) {
-    let subjects = core::iter::once(call.subject).chain(call.chain.iter().map(String::as_str));
+pub(super) fn for_each_holder(
+    (run_id, subject, chain): (&str, &str, &[String]),
+    scope: Scope,
+    charges: impl Fn(&str) -> bool,
+    mut charge: impl FnMut(&str),
+) {
+    let subjects = core::iter::once(subject).chain(chain.iter().map(String::as_str));
     let mut charged = subjects.filter(|subject| charges(subject)).peekable();
     if charged.peek().is_none() {
         return;
@@ -235,7 +242,7 @@ fn for_each_holder(call: &ChargedCall<'_>, scope: Scope, charges: impl Fn(&str) 
             subjects.dedup();
             subjects.into_iter().for_each(|subject| charge(&["principal:", subject].concat()));
         }
-        Scope::Run => charge(&[RUN_HOLDER, call.run_id].concat()),
+        Scope::Run => charge(&[RUN_HOLDER, run_id].concat()),
         Scope::Tenant => charge("tenant"),
     }
 }

@@ -5,6 +5,8 @@
 mod behaviour;
 mod called;
 mod charges;
+mod counters;
+pub(super) mod facts;
 pub(super) mod identity;
 mod judgement;
 mod layers;
@@ -193,7 +195,7 @@ fn settle<S: StateRead>(
         let longest = Time(ctx.now.0.saturating_add(TOKEN_MICROS));
         let leased = judged.effects.lease.as_ref().map(|lease| grants::until(ctx, &asked.caller.tenant, lease));
         judged.effects.token_expires = Some(leased.map_or(longest, |end| longest.min(end)));
-        if !judged.outcome.accumulate.is_empty() && !asked.is_charged() {
+        if (!judged.outcome.accumulate.is_empty() || !judged.charges.is_empty()) && !asked.is_charged() {
             let ActingSubject { subject, run_id, .. } = *who;
             let scope = Scope {
                 tenant: &asked.caller.tenant,
@@ -202,7 +204,8 @@ fn settle<S: StateRead>(
                 subject,
                 now: ctx.now,
             };
-            judged.accumulate = Some(accumulator::encode(&scope, &judged.outcome.accumulate));
+            judged.accumulate =
+                Some(accumulator::encode_with_charges(&scope, &judged.outcome.accumulate, &judged.charges));
         }
     }
 }

@@ -9,6 +9,7 @@ use assent_ledger::ids::{Seq, TenantId};
 use super::approvals;
 use super::context::Context;
 use super::control::{killed, killed_since};
+use super::evaluate::facts::are_outdated;
 use super::grants::reason;
 use super::subjects::of_subject;
 use crate::command::{Complete, Completion, Ended, ExecutionCommand, Redeem, RequestId};
@@ -137,7 +138,8 @@ fn not_redeemable<S: StateRead>(
     if found.audience.is_some() && found.audience != asked.audience {
         return Some(ReasonCode::AudienceMismatch);
     }
-    not_permitted(ctx, found).or_else(|| not_open(ctx.state, asked.seq, found))
+    let outdated = || are_outdated(ctx.state, asked.seq, found, ctx.now).then_some(ReasonCode::TokenVoid);
+    not_permitted(ctx, found).or_else(|| not_open(ctx.state, asked.seq, found)).or_else(outdated)
 }
 
 /// Whether nothing has stopped a suspended call since its decision.
@@ -211,9 +213,11 @@ fn is_revoked(state: &impl StateRead, tenant: &TenantId, lease: &str) -> bool {
     next.is_some()
 }
 
-/// Whether a decision that waits to be redeemed or resumed has been voided since: by its run's mode, a revocation, a kill switch or a restore.
+/// Whether a decision that waits to be redeemed or resumed has been voided since: by its run's mode, a revocation, a kill switch, a restore or a changed fact.
 pub fn is_void(state: &impl StateRead, decision: Seq, found: &OutstandingRecord) -> bool {
-    (found.redeemed.is_none() || found.is_suspended()) && not_open(state, decision, found).is_some()
+    (found.redeemed.is_none() || found.is_suspended())
+        && (not_open(state, decision, found).is_some()
+            || are_outdated(state, decision, found, super::progress(state).time))
 }
 
 /// An outcome is taken in whatever has happened since: the effect cannot be undone by not recording it.
@@ -269,7 +273,8 @@ fn credible<'a, S: StateRead>(
     if !may_be_agent(ctx, found) || (has_redeemed(ctx, found) && found.progress.executor.is_none()) {
         return Cow::Borrowed(report);
     }
-    let frees = found.effect.is_some() || found.progress.payload(ACCUMULATE_ROLE).is_some();
+    let frees =
+        found.effect.is_some() || found.progress.payload(ACCUMULATE_ROLE).is_some() || found.progress.uses_facts;
     let status = if frees && report.status == Completion::Failure { Completion::Unknown } else { report.status };
     Cow::Owned(Complete { status, usage: None, ..report.clone() })
 }

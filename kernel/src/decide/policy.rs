@@ -2,6 +2,7 @@
 //! system's tenant is a baseline, for one environment of every tenant or, under `*`, for all of them.
 
 use core::fmt::Write as _;
+use std::sync::Arc;
 
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
@@ -9,7 +10,7 @@ use assent_ledger::signing::PolicyChange;
 
 use super::context::Context;
 use super::{credentials, signers};
-use crate::bundle::BundleError;
+use crate::bundle::{BundleError, CompiledBundle};
 use crate::command::OfferedSource;
 use crate::event::{BUNDLE_ROLE, BundleActivated, BundleOffered, Event, PayloadIntent, RuntimeRulesSet};
 use crate::limits::{BUNDLE_ERRORS_SHOWN_MAX, ENVIRONMENTS_MAX};
@@ -142,5 +143,17 @@ pub fn environments(state: &impl StateRead, tenant: &TenantId) -> EnvironmentsRe
     match state.get(&StateKey::Environments(tenant.clone())).as_deref() {
         Some(Record::Environments(known)) => known.clone(),
         _ => EnvironmentsRecord::default(),
+    }
+}
+
+/// The bundle that decides in an environment.
+pub(crate) fn active_bundle(
+    state: &impl StateRead,
+    tenant: &TenantId,
+    environment: &str,
+) -> Option<Arc<CompiledBundle>> {
+    match state.named(StateKey::ActiveBundle, tenant, &[environment]).as_deref() {
+        Some(Record::ActiveBundle(active)) => state.bundle(&active.bundle),
+        _ => None,
     }
 }

@@ -76,6 +76,8 @@ pub const END_USER_ROLE: &str = "end_user";
 pub const QUESTION_ROLE: &str = "question";
 /// Role of the payload that holds an agent's answer to a question.
 pub const ANSWER_ROLE: &str = "answer";
+/// Role of the payload that lists the facts that a decision relied on, as JSON.
+pub const FACTS_ROLE: &str = "facts";
 
 /// Every role. A replay hands `evolve` the payloads of these roles, so that one that is missing here would not be replayed.
 pub const PAYLOAD_ROLES: &[&str] = &[
@@ -104,4 +106,5 @@ pub const PAYLOAD_ROLES: &[&str] = &[
     END_USER_ROLE,
     QUESTION_ROLE,
     ANSWER_ROLE,
+    FACTS_ROLE,
 ];

@@ -8,8 +8,8 @@ use super::grants::{index_of, put_index};
 use super::{conditions, pending_calls, signing, standing};
 use crate::command::{CallContext, Evaluate};
 use crate::event::{
-    ApprovalExpired, ApprovalRequested, ApprovalVoid, CONTEXT_ROLE, END_USER_ROLE, Event, HitlDecision, INPUT_ROLE,
-    MODIFIED_ROLE, PayloadIntent, PolicyDecision, QUESTION_ROLE, QuestionAnswered, SALT_ROLE, VoidReason,
+    ApprovalExpired, ApprovalRequested, ApprovalVoid, CONTEXT_ROLE, END_USER_ROLE, Event, FACTS_ROLE, HitlDecision,
+    INPUT_ROLE, MODIFIED_ROLE, PayloadIntent, PolicyDecision, QUESTION_ROLE, QuestionAnswered, SALT_ROLE, VoidReason,
 };
 use crate::expiry;
 use crate::limits::{APPROVALS_PER_SUBJECT_MAX, APPROVERS_MAX, INDEXED_APPROVALS_MAX, REQUEST_WINDOW_SECONDS};
@@ -113,6 +113,9 @@ fn waits(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &Pol
         return;
     }
     signing::opened(state, tenant, id, body);
+    if at.commitment(FACTS_ROLE).is_some() {
+        change_details(state, tenant, id, |details| details.facts_as_of = at.seq);
+    }
     let expires = known.expires;
     let decision = if known.decision.is_empty() { at.event_id.clone() } else { known.decision.clone() };
     state.put(key, Record::Approval(ApprovalRecord { decision: decision.clone(), ..known }));

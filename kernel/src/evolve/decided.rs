@@ -5,7 +5,7 @@ use assent_ledger::hash::sha256;
 use super::entry::EntryFacts;
 use super::run::change_subject;
 use super::tenant::is_implicit_run;
-use super::{sums, tally};
+use super::{counters, sums, tally};
 use crate::event::{ACCUMULATE_ROLE, Event, INPUT_ROLE, PolicyDecision};
 use crate::limits::{LATCHES_MAX, PRINCIPAL_LATCH_PREFIX};
 use crate::rules::{Rules, version_in_force};
@@ -41,6 +41,7 @@ pub(super) fn decided(
     across_runs(state, event, subject, &body.effects.latches);
     if let Some(additions) = event.payload(ACCUMULATE_ROLE) {
         sums::charge(state, at, (&event.tenant, run_id), additions);
+        counters::charge(state, at, &event.tenant, additions);
     }
 }
 

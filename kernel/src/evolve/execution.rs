@@ -4,14 +4,15 @@ use assent_ledger::ids::{Seq, TenantId, Time};
 
 use super::budgets::Charged;
 use super::entry::EntryFacts;
-use super::{budgets, grants, standing, sums, suspension, tally};
-use crate::charge::rego_rate_key;
+use super::{budgets, counters, facts, grants, standing, sums, suspension, tally};
+use crate::charge::{Unit, rego_rate_key};
 use crate::command::Completion;
 use crate::decide::digest_of_effect;
 use crate::event::{Event, PolicyDecision, TokenExpired, ToolRequest, ToolResponse};
 use crate::expiry;
 use crate::limits::EFFECT_KEY_MICROS;
 use crate::rules::{Rules, Version, version_in_force};
+use crate::state::keys::counters::Amount;
 use crate::state::keys::{
     CallDigest, CallProgress, EffectKeyRecord, OutstandingRecord, RedeemedRecord, RestoredRecord, RunRecord,
 };
@@ -99,6 +100,9 @@ pub(super) fn requested(state: &mut impl StateWrite, at: &EntryFacts, tenant: &T
             run.counters.add_one("redeemed");
         }
     });
+    if record.progress.suspensions == 0 {
+        facts::started(state, at, body.decision, &record);
+    }
     suspension::unlist(state, body.decision, &record);
     standing::redeemed(state, tenant, body.decision);
     // A decision from before version 13 has no progress.
@@ -116,6 +120,7 @@ pub(super) fn responded(state: &mut impl StateWrite, at: &EntryFacts, event: &Ev
     };
     let honest = Rules::of(version_in_force(state)).outcomes_are_honest;
     suspension::unlist(state, body.decision, &record);
+    let stated = (body.status != Completion::Suspended).then(|| facts::ended(state, &record, Some((event, body))));
     if (honest && body.status == Completion::Unknown) || body.status == Completion::Suspended {
         // It stays listed until somebody knows.
         change_run(state, tenant, &record.run_id, |run| {
@@ -134,8 +139,14 @@ pub(super) fn responded(state: &mut impl StateWrite, at: &EntryFacts, event: &Ev
         sums::refund(state, &record, true);
     }
     // Where nobody knows what was used, what was set aside counts as used.
+    let used = |unit: Unit| body.usage.map(|usage| unit.of(usage)).max(stated.and_then(|stated| stated.of(unit)));
     budgets::settle(state, charged(tenant, &record), &record.reserved, |reservation, charge| {
-        body.usage.map_or(reservation.amount, |usage| charge.unit.of(usage))
+        used(charge.unit).unwrap_or(reservation.amount)
+    });
+    counters::settle(state, &record, |charge| match charge.unit() {
+        Some(unit) => used(unit).map_or(charge.amount, Amount::whole),
+        None if body.status == Completion::Failure => Amount::default(),
+        None => charge.amount,
     });
     change_run(state, tenant, &record.run_id, |run| {
         body.taint.iter().for_each(|label| run.taint.join(label, at.time));
@@ -160,6 +171,7 @@ pub(crate) fn end_unredeemed(state: &mut impl StateWrite, tenant: &TenantId, dec
     let Some(record) = outstanding(state, decision.0).filter(is_idle) else { return };
     let has_started = record.progress.suspensions > 0;
     if has_started {
+        facts::ended(state, &record, None);
         suspension::unlist(state, decision, &record);
         change_run(state, tenant, &record.run_id, |run| run.open_intents = run.open_intents.saturating_sub(1));
     }
@@ -169,6 +181,7 @@ pub(crate) fn end_unredeemed(state: &mut impl StateWrite, tenant: &TenantId, dec
     } else {
         budgets::settle(state, charged(tenant, &record), &record.reserved, |_, _| 0);
         sums::refund(state, &record, false);
+        counters::settle(state, &record, |_| Amount::default());
         grants::give_back(state, tenant, &record.leases);
         free_effect(state, tenant, &record, decision);
     }

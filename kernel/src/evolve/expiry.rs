@@ -24,7 +24,10 @@ pub(super) fn swept(state: &mut impl StateWrite, at: &EntryFacts, body: &ExpiryS
             match scoped::look(state, &item) {
                 Look::Gone => state.delete(item),
                 Look::Later => later.push(item),
-                Look::Other => forget(state, at, item),
+                Look::Other => match scoped::trim(state, &item, at.time) {
+                    Some(remains) => later.extend(remains.then_some(item)),
+                    None => forget(state, at, item),
+                },
             }
         }
     }

@@ -4,8 +4,8 @@ use assent_ledger::ids::TenantId;
 
 use super::decided::keep_alive;
 use super::entry::EntryFacts;
-use super::{grants, tally};
-use crate::event::{Event, ModeTrigger, RunModeChanged, RunStep, TaintAttached};
+use super::{facts, grants, tally};
+use crate::event::{Event, ModeTrigger, RunModeChanged, RunStep, StepKind, TaintAttached};
 use crate::reason::ReasonCode;
 use crate::rules::{Rules, version_in_force};
 use crate::state::keys::{RunMode, RunRecord, SubjectStateRecord};
@@ -73,6 +73,9 @@ pub(super) fn step(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, 
     // Otherwise the implicit run could become idle and take the step's labels with it before the next call.
     if let Some(run_id) = event.run_id.as_ref().filter(|_| Rules::of(version_in_force(state)).steps_open_runs) {
         keep_alive(state, at, event, run_id, &body.subject);
+    }
+    if body.kind == StepKind::UserInput {
+        facts::user_input(state, at, event, body);
     }
     join(state, at, event, &body.labels);
 }

@@ -38,6 +38,15 @@ pub(super) enum Look {
     Other,
 }
 
+/// Removes what has expired from a record of facts or counters, and returns whether to look at it again; `None` for other records.
+pub(super) fn trim(state: &mut impl StateWrite, item: &StateKey, now: Time) -> Option<bool> {
+    match item {
+        StateKey::Facts(..) => Some(super::facts::expire(state, item, now)),
+        StateKey::Counters(..) => Some(super::counters::expire(state, item, now)),
+        _ => None,
+    }
+}
+
 /// Looks at a record that lasts as long as a run, or at a run.
 pub(super) fn look(state: &impl StateRead, item: &StateKey) -> Look {
     match item {

@@ -7,27 +7,45 @@ use super::execution::outstanding;
 use crate::command::CallContext;
 use crate::decide::policy_hash;
 use crate::event::{
-    ACCUMULATE_ROLE, CONDITIONS_ROLE, CONTEXT_ROLE, DETAIL_ROLE, END_USER_ROLE, Event, PolicyDecision, REPLACEMENT_ROLE,
+    ACCUMULATE_ROLE, CONDITIONS_ROLE, CONTEXT_ROLE, DETAIL_ROLE, END_USER_ROLE, Event, FACTS_ROLE, INPUT_ROLE,
+    PolicyDecision, REPLACEMENT_ROLE,
 };
 use crate::expiry;
+use crate::facts::FactsPayload;
 use crate::limits::SUSPENSION_MICROS;
 use crate::state::keys::call::RETAINED_PAYLOADS_MAX;
 use crate::state::keys::{CallProgress, EffectKeyRecord, OutstandingRecord, SuspendedCallsRecord};
 use crate::state::{Record, StateKey, StateWrite};
 
-const RETAINED: [&str; RETAINED_PAYLOADS_MAX] =
-    [ACCUMULATE_ROLE, CONDITIONS_ROLE, CONTEXT_ROLE, DETAIL_ROLE, END_USER_ROLE, REPLACEMENT_ROLE];
+const RETAINED: [&str; RETAINED_PAYLOADS_MAX] = [
+    ACCUMULATE_ROLE,
+    CONDITIONS_ROLE,
+    CONTEXT_ROLE,
+    DETAIL_ROLE,
+    END_USER_ROLE,
+    FACTS_ROLE,
+    INPUT_ROLE,
+    REPLACEMENT_ROLE,
+];
 
 /// The progress of a call that a decision allows.
 pub(super) fn progress(at: &EntryFacts, event: &Event, body: &PolicyDecision) -> CallProgress {
     let has_roots =
         |bytes: &[u8]| CallContext::decode(bytes).is_ok_and(|context| context.path_roots().next().is_some());
     let retained = event.payloads.iter().filter(|payload| RETAINED.contains(&payload.role));
-    // Nearly every call has a context, and only its path roots matter.
-    let needed = retained.filter(|payload| payload.role != CONTEXT_ROLE || has_roots(&payload.bytes));
+    let facts = event.payload(FACTS_ROLE).and_then(FactsPayload::read);
+    let needed = retained.filter(|payload| match payload.role {
+        // Nearly every call has a context, and only its path roots matter.
+        CONTEXT_ROLE => has_roots(&payload.bytes),
+        INPUT_ROLE => {
+            facts.as_ref().is_some_and(|facts| facts.keeps_arguments) && at.commitment(REPLACEMENT_ROLE).is_none()
+        }
+        _ => true,
+    });
     CallProgress {
         id: body.effects.call.clone().unwrap_or_else(|| at.event_id.clone()),
         payloads: needed.map(|payload| (payload.role.to_owned(), payload.bytes.clone())).collect(),
+        uses_facts: at.commitment(FACTS_ROLE).is_some(),
         ..CallProgress::default()
     }
 }

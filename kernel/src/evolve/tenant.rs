@@ -3,10 +3,11 @@
 use assent_ledger::ids::TenantId;
 
 use super::entry::EntryFacts;
-use super::scoped;
+use super::{facts, scoped};
 use crate::event::{
     BUNDLE_ROLE, BundleActivated, BundleOffered, Event, PrincipalDisabled, RunClosed, RunOpened, TenantCreated,
 };
+use crate::rules::Version;
 use crate::state::keys::{
     ActiveBundleRecord, BundleRecord, ImplicitRunRecord, OfferedBundleRecord, PrincipalRecord, RunMode, RunRecord,
     TenantRecord,
@@ -39,7 +40,15 @@ pub(super) fn bundle_offered(state: &mut impl StateWrite, at: &EntryFacts, event
     }
 }
 
-pub(super) fn bundle_activated(state: &mut impl StateWrite, tenant: &TenantId, body: &BundleActivated) {
+pub(super) fn bundle_activated(
+    state: &mut impl StateWrite,
+    at: &EntryFacts,
+    tenant: &TenantId,
+    body: &BundleActivated,
+) {
+    if Version::in_force(state).has_facts() {
+        facts::bundle_activated(state, at, tenant, body);
+    }
     let key = StateKey::ActiveBundle(tenant.clone(), body.environment.clone());
     state.put(key, Record::ActiveBundle(ActiveBundleRecord { bundle: body.bundle }));
     let mut environments = crate::decide::environments(state, tenant);
@@ -68,6 +77,7 @@ pub(super) fn run_closed(state: &mut impl StateWrite, at: &EntryFacts, event: &E
     if let Some(Record::Run(known)) = state.get(&key).as_deref() {
         let record = RunRecord { mode: RunMode::Closed, ..known.clone() };
         state.put(key, Record::Run(record));
+        facts::run_closed(state, &event.tenant, run_id);
         scoped::closed(state, at.time, &event.tenant, run_id);
     }
     if is_implicit_run(state, &event.tenant, &body.subject, run_id) {

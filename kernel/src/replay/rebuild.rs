@@ -57,6 +57,11 @@ const EXPIRED: [&str; 5] = [
     ExpirySwept::KIND,
 ];
 
+/// Whether a tick has made this entry.
+pub(super) fn is_expired(recorded: &Recorded) -> bool {
+    EXPIRED.contains(&recorded.entry.kind.as_str())
+}
+
 /// Entries that a call makes before its own: what it does to its run, and the approval that it asks for.
 const BEFORE: [&str; 6] = [
     RunOpened::KIND,
@@ -70,7 +75,6 @@ const BEFORE: [&str; 6] = [
 /// Reads the command of the entries at the front of `window`, which is never empty. `whole` says that no tenant's entries were left
 /// out so far.
 pub(super) fn rebuild(window: &[Recorded], whole: bool, state: &impl StateRead, payloads: &impl Payloads) -> Rebuilt {
-    let is_expired = |recorded: &Recorded| EXPIRED.contains(&recorded.entry.kind.as_str());
     if window.first().is_some_and(is_expired) {
         let swept = window.iter().take_while(|recorded| is_expired(recorded));
         let swept = swept.take_while(|recorded| recorded.entry.kind != ExpirySwept::KIND).count();

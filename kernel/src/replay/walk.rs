@@ -7,13 +7,17 @@ use assent_ledger::ids::{Seq, TenantId};
 
 use super::base::BaseState;
 use super::finding::Why;
+use super::rebuild::is_expired;
 use super::rebuild::{Rebuilt, rebuild};
 use super::recorded::{Held, Payloads, Recorded};
+use crate::bundle::Tool;
 use crate::command::Command;
+use crate::decide::active_bundle;
 use crate::event::{
     ACCUMULATE_ROLE, CONDITIONS_ROLE, CONSTRAINTS_ROLE, CONTEXT_ROLE, DETAIL_ROLE, END_USER_ROLE, EventBody,
     INPUT_ROLE, KEY_ROLE, MODIFIED_ROLE, MemoryOp, OUTPUT_ROLE, REPLACEMENT_ROLE, SALT_ROLE,
 };
+use crate::event::{FACTS_ROLE, StepKind};
 use crate::evolve::{EntryFacts, end_unredeemed, evolve};
 use crate::limits::{ENTRIES_PER_COMMAND_MAX, KERNEL_VERSIONS};
 use crate::reason::ReasonCode;
@@ -77,7 +81,7 @@ pub(super) fn walk<E, P: Payloads>(
         let taken = take(&step, visitor, &mut after_lost);
         for recorded in window.drain(..taken.clamp(1, window.len())) {
             whole &= recorded.entry.seq.0 == start + count;
-            lost.note(&recorded, payloads);
+            lost.note(&recorded, payloads, &state);
             if let Some(earlier) = lost.superseded_by(&recorded, &state) {
                 change(&mut state, |overlay| end_unredeemed(overlay, &recorded.entry.tenant, earlier));
             }
@@ -185,6 +189,8 @@ pub(super) struct Lost {
     bundles: BTreeSet<assent_ledger::hash::Hash>,
     /// A bundle of the system's, which has a say in every tenant.
     baseline: bool,
+    /// Whether expiry rows may be missing, so that ticks count them differently.
+    expiries: bool,
 }
 
 impl Lost {
@@ -213,6 +219,7 @@ impl Lost {
         let entry = &recorded.entry;
         let run = entry.run_id.as_ref().map(|run| (entry.tenant.clone(), run.clone()));
         self.baseline
+            || (self.expiries && is_expired(recorded))
             || self.tenants.contains(&entry.tenant)
             || run.is_some_and(|run| self.runs.contains(&run))
             || self.explains(recorded)
@@ -270,12 +277,39 @@ impl Lost {
         self.approved.insert(approval.clone(), recorded.entry.seq)
     }
 
-    fn note(&mut self, recorded: &Recorded, payloads: &impl Payloads) {
+    /// Notes an entry that lacks a payload from which facts or usage may derive.
+    fn note_facts(&mut self, recorded: &Recorded, state: &MemoryState) {
+        let (tenant, Some(run)) = (&recorded.entry.tenant, &recorded.entry.run_id) else { return };
+        let reads_usage = |environment: &str, tool: &str| {
+            active_bundle(state, tenant, environment)
+                .is_some_and(|bundle| bundle.tool(tool).is_some_and(Tool::reads_usage))
+        };
+        let has_usage = match &recorded.body {
+            Some(EventBody::RunStep(step)) if step.kind == StepKind::UserInput => false,
+            Some(EventBody::Decision(decision)) if recorded.commitment(FACTS_ROLE).is_some() => {
+                reads_usage(&decision.environment, decision.effects.replacement_tool.as_ref().unwrap_or(&decision.tool))
+            }
+            Some(EventBody::ToolResponse(response)) => {
+                match state.get(&StateKey::Outstanding(response.decision.0)).as_deref() {
+                    Some(Record::Outstanding(call)) if call.progress.uses_facts => {
+                        reads_usage(&call.environment, &call.tool)
+                    }
+                    _ => return,
+                }
+            }
+            _ => return,
+        };
+        self.runs.insert((tenant.clone(), run.clone()));
+        self.tenants.extend(has_usage.then(|| tenant.clone()));
+    }
+
+    fn note(&mut self, recorded: &Recorded, payloads: &impl Payloads, state: &MemoryState) {
         let entry = &recorded.entry;
         for payload in &entry.payloads {
             if matches!(payloads.payload(&entry.tenant, &payload.commitment), Held::Bytes(_)) {
                 continue;
             }
+            self.note_facts(recorded, state);
             match (payload.role.as_str(), &recorded.body, &entry.run_id) {
                 (_, Some(EventBody::BundleOffered(body)), _) => {
                     self.bundles.insert(body.bundle);
@@ -287,6 +321,7 @@ impl Lost {
                 }
                 // Contracts across steps add up what their calls said; leases hold in all runs.
                 (ACCUMULATE_ROLE | CONSTRAINTS_ROLE, ..) => {
+                    self.expiries |= payload.role == ACCUMULATE_ROLE;
                     self.tenants.insert(entry.tenant.clone());
                 }
                 // A run remembers its last call, to find loops; a call that waits for people is kept whole.

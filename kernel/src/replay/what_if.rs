@@ -17,7 +17,7 @@ use crate::decide::{self, Decision};
 use crate::event::{EventBody, PolicyDecision};
 use crate::machine;
 use crate::reason::ReasonCode;
-use crate::state::keys::{ActiveBundleRecord, ApprovalRecord};
+use crate::state::keys::{ActiveBundleRecord, ApprovalRecord, FactDefinitionsRecord};
 use crate::state::{MemoryState, Record, StateKey, StateRead};
 use crate::verdict::Verdict;
 
@@ -107,6 +107,14 @@ pub struct Flips {
 }
 
 impl WhatIf {
+    /// Whether the recorded state has the other bundle's facts. It has only those that the active bundle defined in the same way.
+    fn has_recorded_facts(&self, state: &MemoryState, recorded: &Recorded, decision: &PolicyDecision) -> bool {
+        let known = FactDefinitionsRecord::of(state, &recorded.entry.tenant, &decision.environment).facts;
+        self.bundle
+            .fact_definitions()
+            .all(|(name, digest, _)| known.get(name).is_some_and(|fact| fact.digest == digest))
+    }
+
     /// Asks the selected calls again and tells each that comes out with another verdict. Errors are those of the iterator.
     pub fn run<E>(
         &self,
@@ -172,7 +180,12 @@ impl<F: FnMut(Flip), P: Payloads> Visitor<P> for Asking<'_, F> {
             let computed = under(step.state, self.what_if, command, &decision.environment);
             // Without the baseline's source the kernel denies every call, whatever the bundle.
             let has_baseline = decision.effects.baseline.is_none_or(|hash| step.state.bundle(&hash).is_some());
-            match computed.filter(|_| has_baseline && !step.lost.explains(recorded)) {
+            let has_facts = |computed: &Judgement| {
+                !computed.codes.contains(&ReasonCode::FactMissing)
+                    || (!step.lost.concerns(recorded)
+                        && self.what_if.has_recorded_facts(step.state, recorded, decision))
+            };
+            match computed.filter(|computed| has_baseline && !step.lost.explains(recorded) && has_facts(computed)) {
                 Some(computed) => {
                     self.flips.asked += 1;
                     if computed.verdict != decision.verdict {

@@ -6,9 +6,11 @@ pub(crate) mod archive;
 pub(crate) mod budget;
 pub(crate) mod bundle;
 pub(crate) mod call;
+pub(crate) mod counters;
 pub(crate) mod credential;
 pub(crate) mod decided;
 pub(crate) mod expiry;
+pub(crate) mod facts;
 pub(crate) mod issuer;
 pub(crate) mod keyring;
 pub(crate) mod lease;
@@ -48,9 +50,11 @@ pub use archive::{ClassesRecord, RetentionRecord, StorageCheckRecord};
 pub use budget::{BudgetRecord, RateRecord};
 pub use bundle::{ActiveBundleRecord, BundleRecord, EnvironmentsRecord, OfferedBundleRecord, RuntimeRulesRecord};
 pub use call::{ApprovalDetailsRecord, CallProgress, EndUsersRecord, SuspendedCallsRecord};
+pub use counters::CountersRecord;
 pub use credential::{CredentialNameRecord, CredentialRecord};
 pub use decided::{DecidedRecord, DecisionStatusRecord, DecisionTerms, ReplacedDecision, RuledRecord};
 pub use expiry::{ExpiryBucketRecord, ExpiryCursorRecord, ExpiryRecord};
+pub use facts::{DerivedRecord, FactDefinitionsRecord, FactsRecord};
 pub use issuer::{
     CredentialTermsRecord, HolderRecord, IssuersRecord, KnownPerson, Lapse, PendingIdentityRecord, TrustedIssuer,
 };

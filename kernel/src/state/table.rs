@@ -18,9 +18,11 @@ use super::keys::bundle::{
     ActiveBundleRecord, BundleRecord, EnvironmentsRecord, OfferedBundleRecord, RuntimeRulesRecord,
 };
 use super::keys::call::{ApprovalDetailsRecord, EndUsersRecord, SuspendedCallsRecord};
+use super::keys::counters::CountersRecord;
 use super::keys::credential::{CredentialNameRecord, CredentialRecord};
 use super::keys::decided::{DecidedRecord, DecisionStatusRecord};
 use super::keys::expiry::{ExpiryBucketRecord, ExpiryCursorRecord, ExpiryRecord};
+use super::keys::facts::{DerivedRecord, FactDefinitionsRecord, FactsRecord};
 use super::keys::issuer::{CredentialTermsRecord, HolderRecord, IssuersRecord, PendingIdentityRecord};
 use super::keys::keyring::KeyringRecord;
 use super::keys::lease::{LeaseConstraints, LeaseIndexRecord, LeaseRecord};
@@ -338,6 +340,14 @@ state! {
     89 SuspendedCalls(tenant: TenantId, run_id: String) => SuspendedCallsRecord 1;
     /// A tenant's own limits; the system's are the default. Absent if none is set.
     90 Quotas(tenant: TenantId) => QuotasRecord 1;
+    /// The facts and the user input of a run.
+    91 Facts(tenant: TenantId, run_id: String) => FactsRecord 1;
+    /// The facts that the active bundle of an environment defines.
+    92 FactDefinitions(tenant: TenantId, environment: String) => FactDefinitionsRecord 1;
+    /// Some counters of a budget, by environment, id, holder, terms and shard.
+    93 Counters(tenant: TenantId, shard: String) => CountersRecord 1;
+    /// The facts and counters that hold text from an entry, by its position.
+    94 Derived(tenant: TenantId, seq: u64) => DerivedRecord 1;
 }
 
 impl StateKey {
@@ -364,7 +374,7 @@ impl Record {
             Record::PendingCall(_) | Record::Bundle(_) | Record::RuntimeRules(_) | Record::DecisionConditions(_) => {
                 true
             }
-            Record::EndUsers(_) => true,
+            Record::EndUsers(_) | Record::Facts(_) | Record::Counters(_) => true,
             Record::Outstanding(decision) => !decision.progress.payloads.is_empty(),
             Record::Approval(approval) => !approval.conditions.is_empty(),
             Record::Lease(lease) => matches!(lease.constraints, LeaseConstraints::Json(_)),

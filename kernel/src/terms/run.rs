@@ -39,6 +39,8 @@ words! {
         ModelOutput, "model-output";
         /// It came to its result.
         FinalOutput, "final-output";
+        /// The user wrote to it.
+        UserInput, "user-input";
     }
 
     /// Why a run was closed.

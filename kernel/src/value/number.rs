@@ -253,6 +253,18 @@ impl Number {
         Parts { negative: own.negative != others.negative, coefficient, exponent }.in_range()
     }
 
+    /// The number times `10^decimals`, rounded up; 0 if it is negative, and the maximum if it does not fit.
+    pub(crate) fn ceil_scaled(&self, decimals: i32) -> u128 {
+        let Parts { negative, coefficient, exponent } = self.parts();
+        let shift = exponent.saturating_add(decimals);
+        let power = 10u128.saturating_pow(shift.unsigned_abs());
+        match (negative, shift >= 0) {
+            (true, _) => 0,
+            (false, true) => coefficient.saturating_mul(power),
+            (false, false) => coefficient.div_ceil(power),
+        }
+    }
+
     /// The number in thousandths; `None` when it is negative, has more than three decimals, or does not fit.
     pub fn to_milli(&self) -> Option<u64> {
         if self.negative {

@@ -1,10 +1,11 @@
 //! Types of a condition, as far as they are known before a call: what can never fit is refused when the bundle is read.
 
-use super::{Arithmetic, Compare, Expr, Fault, Kind, Name};
+use super::functions::Function;
+use super::{Arithmetic, Compare, Expr, Fault, Kind, Name, Quantifier, Reading};
 
 /// A type; arguments are of any.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Type {
+pub(in crate::bundle) enum Type {
     Any,
     Null,
     Bool,
@@ -37,9 +38,9 @@ impl Type {
     }
 }
 
-/// Checks a whole condition, which must say true or false.
-pub(super) fn check(root: &Expr) -> Result<(), Fault> {
-    want(root, Type::Bool, &mut Vec::new())
+/// Checks a whole expression.
+pub(super) fn check(root: &Expr, reading: Reading, wanted: Type) -> Result<(), Fault> {
+    want(root, wanted, &mut vec![Type::Any; reading.variables().len()])
 }
 
 fn want(expr: &Expr, wanted: Type, bound: &mut Vec<Type>) -> Result<(), Fault> {
@@ -113,15 +114,37 @@ fn type_of(expr: &Expr, bound: &mut Vec<Type>) -> Result<Type, Fault> {
         }
         Kind::Arithmetic(operator, a, b) => type_of_arithmetic(*operator, a, b, bound)?,
         Kind::Size(_) | Kind::LowerAscii(_) | Kind::TextTest(..) | Kind::Matches(..) => type_of_function(expr, bound)?,
-        Kind::Quantified(_, list, body) => {
-            let found = type_of(list, bound)?;
-            expect(list, found, Type::List)?;
-            bound.push(if found == Type::Texts { Type::Text } else { Type::Any });
-            want(body, Type::Bool, bound)?;
-            bound.pop();
-            Type::Bool
+        Kind::Quantified(quantifier, list, body) => type_of_comprehension(*quantifier, list, body, bound)?,
+        Kind::Fact(_) => Type::Any,
+        Kind::HasFact(_) => Type::Bool,
+        Kind::Call(function, arguments) => {
+            let (wanted, result) = match function {
+                Function::Said => (Type::Any, Type::Bool),
+                Function::Timestamp(_) | Function::Duration => (Type::Text, Type::Number),
+                Function::Clock(..) => (Type::Number, Type::Number),
+                Function::Sum => (Type::List, Type::Number),
+                Function::Split => (Type::Text, Type::Texts),
+                Function::Type => (Type::Any, Type::Text),
+            };
+            arguments.iter().try_for_each(|argument| want(argument, wanted, bound))?;
+            result
         }
     })
+}
+
+fn type_of_comprehension(
+    quantifier: Quantifier,
+    list: &Expr,
+    body: &Expr,
+    bound: &mut Vec<Type>,
+) -> Result<Type, Fault> {
+    let has_keys = matches!(list.kind, Kind::Name(Name::Args | Name::Claims));
+    let found = if has_keys { Type::Texts } else { type_of(list, bound)? };
+    expect(list, found, Type::List)?;
+    bound.push(if found == Type::Texts { Type::Text } else { Type::Any });
+    want(body, if quantifier == Quantifier::Map { Type::Any } else { Type::Bool }, bound)?;
+    bound.pop();
+    Ok(if matches!(quantifier, Quantifier::Map | Quantifier::Filter) { Type::List } else { Type::Bool })
 }
 
 /// Functions of texts, and the size of what has one.

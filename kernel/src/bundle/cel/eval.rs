@@ -4,21 +4,22 @@ use core::cell::OnceCell;
 use core::cmp::Ordering;
 use std::borrow::Cow;
 
-use super::{Arithmetic, Compare, Expr, Kind, Name, Quantifier, TEXT_BYTES_MAX, TextTest};
+use super::{Arithmetic, Compare, Expr, Kind, Name, Operands, Quantifier, Reading, TEXT_BYTES_MAX, TextTest};
 use crate::bundle::call::Call;
 use crate::bundle::facts::Situation;
 use crate::bundle::identity::claims_object;
+use crate::bundle::knowledge::Gap;
 use crate::bundle::limits::PATTERN_INPUT_BYTES_MAX;
 use crate::bundle::work::Work;
 use crate::reason::ReasonCode;
 use crate::value::{Number, Object, Value};
 
 /// Bytes of a text that count as one step.
-const BYTES_PER_STEP: usize = 256;
+pub(super) const BYTES_PER_STEP: usize = 256;
 
 /// A value while a condition is evaluated.
 #[derive(Debug, Clone)]
-enum Val<'a> {
+pub(super) enum Val<'a> {
     Null,
     Bool(bool),
     Number(Cow<'a, Number>),
@@ -28,31 +29,80 @@ enum Val<'a> {
     /// A list within the arguments.
     Array(&'a [Value]),
     Map(&'a Object),
+    /// A fact with keys, by its name.
+    Table(&'a str),
 }
 
-type Evaluated<T> = Result<T, ReasonCode>;
+pub(super) type Evaluated<T> = Result<T, ReasonCode>;
 
-/// Whether the condition holds.
-pub(super) fn holds(root: &Expr, call: &Call<'_>, situation: &Situation<'_>, work: &Work) -> Evaluated<bool> {
-    let claims = &OnceCell::new();
-    let mut evaluation = Evaluation { call, situation, work, claims, bound: Vec::new() };
-    evaluation.boolean(root)
-}
-
-struct Evaluation<'a> {
-    call: &'a Call<'a>,
-    situation: &'a Situation<'a>,
-    work: &'a Work,
+pub(super) struct Evaluation<'a> {
+    /// `None` for a tool's expression.
+    call: Option<(&'a Call<'a>, &'a Situation<'a>)>,
+    args: Option<&'a Object>,
+    pub(super) work: &'a Work,
     /// `identity.claims`, built on first use.
     claims: &'a OnceCell<Object>,
-    bound: Vec<Val<'a>>,
+    /// `None` for a result that is not known.
+    bound: Vec<Option<Val<'a>>>,
+    /// The missing facts that have led to the current result.
+    pub(super) gaps: Vec<Gap<'a>>,
 }
 
 /// What an evaluation that met the unexpected answers.
-const ODD: ReasonCode = ReasonCode::PolicyError;
+pub(super) const ODD: ReasonCode = ReasonCode::PolicyError;
 
 impl<'a> Evaluation<'a> {
-    fn spend(&self, steps: usize) -> Evaluated<()> {
+    pub(super) fn of_call(
+        call: &'a Call<'a>,
+        situation: &'a Situation<'a>,
+        work: &'a Work,
+        claims: &'a OnceCell<Object>,
+    ) -> Self {
+        Evaluation {
+            call: Some((call, situation)),
+            args: Some(call.args),
+            work,
+            claims,
+            bound: Vec::new(),
+            gaps: Vec::new(),
+        }
+    }
+
+    pub(super) fn of_tool(
+        operands: Operands<'a>,
+        reading: Reading,
+        work: &'a Work,
+        claims: &'a OnceCell<Object>,
+    ) -> Self {
+        let bound = [operands.result, operands.item].into_iter().take(reading.variables().len());
+        let bound = bound.map(|value| value.map(of_value)).collect();
+        Evaluation { call: None, args: operands.args, work, claims, bound, gaps: Vec::new() }
+    }
+
+    /// The value of an expression as a copy, paid for.
+    pub(super) fn owned(&mut self, expr: &'a Expr) -> Evaluated<Value> {
+        let value = self.value(expr)?;
+        self.to_value(&value)
+    }
+
+    fn to_value(&self, value: &Val<'a>) -> Evaluated<Value> {
+        self.spend(1)?;
+        Ok(match value {
+            Val::Null => Value::Null,
+            Val::Bool(boolean) => Value::Bool(*boolean),
+            Val::Number(number) => Value::Number(number.as_ref().clone()),
+            Val::Text(text) => self.spend_text(text).map(|()| Value::String(text.to_string()))?,
+            Val::List(items) => Value::Array(items.iter().map(|item| self.to_value(item)).collect::<Evaluated<_>>()?),
+            Val::Array(items) => self.spend(items.iter().map(weight).sum()).map(|()| Value::Array(items.to_vec()))?,
+            Val::Map(object) => {
+                self.spend(object.iter().map(|(name, value)| name.len() / BYTES_PER_STEP + weight(value)).sum())?;
+                Value::Object((*object).clone())
+            }
+            Val::Table(_) => return Err(ODD),
+        })
+    }
+
+    pub(super) fn spend(&self, steps: usize) -> Evaluated<()> {
         let left = u32::try_from(steps).ok().and_then(|steps| self.work.steps.get().checked_sub(steps));
         match left {
             Some(left) => {
@@ -72,25 +122,25 @@ impl<'a> Evaluation<'a> {
         Ok(value.clone())
     }
 
-    fn spend_text(&self, text: &str) -> Evaluated<()> {
+    pub(super) fn spend_text(&self, text: &str) -> Evaluated<()> {
         self.spend(1 + text.len() / BYTES_PER_STEP)
     }
 
-    fn boolean(&mut self, expr: &'a Expr) -> Evaluated<bool> {
+    pub(super) fn boolean(&mut self, expr: &'a Expr) -> Evaluated<bool> {
         match self.value(expr)? {
             Val::Bool(boolean) => Ok(boolean),
             _ => Err(ODD),
         }
     }
 
-    fn number(&mut self, expr: &'a Expr) -> Evaluated<Cow<'a, Number>> {
+    pub(super) fn number(&mut self, expr: &'a Expr) -> Evaluated<Cow<'a, Number>> {
         match self.value(expr)? {
             Val::Number(number) => Ok(number),
             _ => Err(ODD),
         }
     }
 
-    fn text(&mut self, expr: &'a Expr) -> Evaluated<Cow<'a, str>> {
+    pub(super) fn text(&mut self, expr: &'a Expr) -> Evaluated<Cow<'a, str>> {
         match self.value(expr)? {
             Val::Text(text) => {
                 self.spend_text(&text)?;
@@ -100,7 +150,7 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    fn value(&mut self, expr: &'a Expr) -> Evaluated<Val<'a>> {
+    pub(super) fn value(&mut self, expr: &'a Expr) -> Evaluated<Val<'a>> {
         self.spend(1)?;
         Ok(match &expr.kind {
             Kind::Null => Val::Null,
@@ -111,17 +161,19 @@ impl<'a> Evaluation<'a> {
             Kind::Name(name) => self.name(*name)?,
             Kind::Member(on, name) => match self.value(on)? {
                 Val::Map(object) => of_value(object.get(name).ok_or(ODD)?),
+                Val::Table(fact) => self.row(fact, name)?,
                 _ => return Err(ODD),
             },
             Kind::Has(on, name) => match self.value(on)? {
                 Val::Map(object) => Val::Bool(object.get(name).is_some()),
+                Val::Table(fact) => Val::Bool(self.find(fact, name)?.is_some()),
                 _ => return Err(ODD),
             },
             Kind::Index(on, index) => self.element(on, index)?,
             Kind::Not(inner) => Val::Bool(!self.boolean(inner)?),
             Kind::Negative(inner) => Val::Number(Cow::Owned(self.number(inner)?.negated())),
-            Kind::And(a, b) => Val::Bool(self.boolean(a)? && self.boolean(b)?),
-            Kind::Or(a, b) => Val::Bool(self.boolean(a)? || self.boolean(b)?),
+            Kind::And(a, b) => Val::Bool(self.logic(a, b, false)?),
+            Kind::Or(a, b) => Val::Bool(self.logic(a, b, true)?),
             Kind::If(condition, yes, no) => {
                 let branch = if self.boolean(condition)? { yes } else { no };
                 self.value(branch)?
@@ -135,13 +187,7 @@ impl<'a> Evaluation<'a> {
                 Val::Bool(self.is_in(&item, &list)?)
             }
             Kind::Arithmetic(operator, a, b) => self.arithmetic(*operator, a, b)?,
-            Kind::Size(inner) => {
-                let value = self.value(inner)?;
-                if let Val::Text(text) = &value {
-                    self.spend_text(text)?;
-                }
-                Val::Number(Cow::Owned(size(&value)?))
-            }
+            Kind::Size(inner) => Val::Number(Cow::Owned(self.size(inner)?)),
             Kind::LowerAscii(inner) => Val::Text(Cow::Owned(self.text(inner)?.to_ascii_lowercase())),
             Kind::TextTest(test, text, part) => {
                 let (text, part) = (self.text(text)?, self.text(part)?);
@@ -158,15 +204,23 @@ impl<'a> Evaluation<'a> {
                 }
                 Val::Bool(pattern.finds(&text, self.work).ok_or(ReasonCode::PolicyBudget)?)
             }
-            Kind::Quantified(quantifier, list, body) => Val::Bool(self.quantified(*quantifier, list, body)?),
+            Kind::Quantified(quantifier, list, body) => self.quantified(*quantifier, list, body)?,
+            Kind::Fact(name) => self.fact(name)?,
+            Kind::HasFact(name) => Val::Bool(self.has_fact(name)?),
+            Kind::Call(function, arguments) => self.function(function, arguments)?,
         })
     }
 
     fn name(&self, name: Name) -> Evaluated<Val<'a>> {
-        let (tool, situation) = (self.call.tool, self.situation);
+        if let Name::Bound(place) = name {
+            let bound = usize::try_from(place).ok().and_then(|place| self.bound.get(place)?.as_ref());
+            return self.copied(bound.ok_or(ODD)?);
+        }
+        let Some((call, situation)) = self.call else { return self.args.map(Val::Map).ok_or(ODD) };
+        let tool = call.tool;
         let count = |count: u64| Val::Number(Cow::Owned(Number::from_u64(count)));
         Ok(match name {
-            Name::Args => Val::Map(self.call.args),
+            Name::Args => Val::Map(call.args),
             Name::Tool => Val::Text(Cow::Borrowed(tool.name())),
             Name::Class => Val::Text(Cow::Borrowed(tool.class())),
             // Of a tool with several actions nobody knows which one a call performs.
@@ -175,7 +229,7 @@ impl<'a> Evaluation<'a> {
             Name::Actions => Val::List(tool.actions().map(|action| Val::Text(Cow::Borrowed(action))).collect()),
             Name::Category => Val::Text(Cow::Borrowed(tool.category().unwrap_or_default())),
             Name::RiskTier => Val::Text(Cow::Borrowed(tool.risk_tier().unwrap_or_default())),
-            Name::Subject => Val::Text(Cow::Borrowed(self.call.subject)),
+            Name::Subject => Val::Text(Cow::Borrowed(call.subject)),
             Name::Chain => {
                 Val::List(situation.chain.iter().map(|subject| Val::Text(Cow::Borrowed(subject.as_str()))).collect())
             }
@@ -201,17 +255,21 @@ impl<'a> Evaluation<'a> {
                 self.spend(claims.len())?;
                 Val::Map(self.claims.get_or_init(|| claims_object(claims)))
             }
-            Name::Bound(place) => {
-                let bound = usize::try_from(place).ok().and_then(|place| self.bound.get(place)).ok_or(ODD)?;
-                self.copied(bound)?
-            }
+            Name::Bound(_) => return Err(ODD),
         })
     }
 
     fn element(&mut self, on: &'a Expr, index: &'a Expr) -> Evaluated<Val<'a>> {
         let (on, index) = (self.value(on)?, self.value(index)?);
-        let place = |number: &Number| number.text().parse::<usize>().map_err(|_| ODD);
+        let place = |number: &Number| match self.work.has_facts {
+            true => number.whole().and_then(|whole| usize::try_from(whole).ok()).ok_or(ODD),
+            false => number.text().parse::<usize>().map_err(|_| ODD),
+        };
         match (on, index) {
+            (Val::Table(fact), key) => {
+                let key = self.key(&key)?;
+                self.row(fact, &key)
+            }
             (Val::Map(object), Val::Text(name)) => {
                 self.spend_text(&name)?;
                 Ok(of_value(object.get(&name).ok_or(ODD)?))
@@ -280,8 +338,12 @@ impl<'a> Evaluation<'a> {
         })
     }
 
-    fn is_in(&self, item: &Val<'a>, list: &Val<'a>) -> Evaluated<bool> {
+    fn is_in(&mut self, item: &Val<'a>, list: &Val<'a>) -> Evaluated<bool> {
         match (item, list) {
+            (key, Val::Table(fact)) => {
+                let key = self.key(key)?;
+                Ok(self.find(fact, &key)?.is_some())
+            }
             (Val::Text(name), Val::Map(object)) => {
                 self.spend_text(name)?;
                 Ok(object.get(name).is_some())
@@ -316,26 +378,67 @@ impl<'a> Evaluation<'a> {
         result.map(|number| Val::Number(Cow::Owned(number))).ok_or(ODD)
     }
 
-    fn quantified(&mut self, quantifier: Quantifier, list: &'a Expr, body: &'a Expr) -> Evaluated<bool> {
-        let list = self.value(list)?;
+    /// A comprehension over the elements of a list, or over the keys of an object or a fact.
+    fn quantified(&mut self, quantifier: Quantifier, list: &'a Expr, body: &'a Expr) -> Evaluated<Val<'a>> {
+        let texts = |keys: &[&'a str]| Val::List(keys.iter().map(|key| Val::Text(Cow::Borrowed(*key))).collect());
+        let (list, table) = match self.value(list)? {
+            Val::Map(object) if self.work.has_facts => {
+                self.spend(object.len())?;
+                (texts(&object.iter().map(|(name, _)| name).collect::<Vec<_>>()), None)
+            }
+            Val::Table(name) => {
+                let (keys, is_whole) = self.keys(name)?;
+                (texts(&keys), Some((name, keys, is_whole)))
+            }
+            list => (list, None),
+        };
         let elements = Items::of(&list).ok_or(ODD)?;
-        let mut held = 0usize;
-        for element in elements.iter() {
+        let (mut held, mut kept, mut decisive) = (0usize, Vec::new(), None);
+        for (index, element) in elements.iter().enumerate() {
             let element = self.copied(&element)?;
-            self.bound.push(element);
-            let holds = self.boolean(body);
-            self.bound.pop();
-            held += usize::from(holds?);
+            self.bound.push(Some(element));
+            let result = self.value(body);
+            let element = self.bound.pop().flatten();
+            match (quantifier, result?) {
+                (Quantifier::Map, value) => kept.push(value),
+                (Quantifier::Filter, Val::Bool(holds)) => kept.extend(element.filter(|_| holds)),
+                (_, Val::Bool(holds)) => {
+                    held += usize::from(holds);
+                    let decides = quantifier == if holds { Quantifier::Exists } else { Quantifier::All };
+                    decisive = decisive.or(decides.then_some(index));
+                }
+                _ => return Err(ODD),
+            }
+        }
+        if let Some((name, keys, is_whole)) = table {
+            let key = decisive.and_then(|index| keys.get(index).copied());
+            self.rely_on_pass(name, key, is_whole, quantifier == Quantifier::Exists)?;
         }
         Ok(match quantifier {
-            Quantifier::All => held == elements.len(),
-            Quantifier::Exists => held > 0,
-            Quantifier::ExistsOne => held == 1,
+            Quantifier::All => Val::Bool(held == elements.len()),
+            Quantifier::Exists => Val::Bool(held > 0),
+            Quantifier::ExistsOne => Val::Bool(held == 1),
+            Quantifier::Map | Quantifier::Filter => Val::List(kept),
         })
+    }
+
+    fn size(&mut self, inner: &'a Expr) -> Evaluated<Number> {
+        let size = match self.value(inner)? {
+            Val::Text(text) => self.spend_text(&text).map(|()| text.chars().count())?,
+            Val::List(items) => items.len(),
+            Val::Array(elements) => elements.len(),
+            Val::Map(object) => object.len(),
+            Val::Table(name) => {
+                let (keys, is_whole) = self.keys(name)?;
+                self.rely_on_pass(name, None, is_whole, keys.is_empty()).map(|()| keys.len())?
+            }
+            Val::Null | Val::Bool(_) | Val::Number(_) => return Err(ODD),
+        };
+        Ok(Number::from_u64(u64::try_from(size).unwrap_or(u64::MAX)))
     }
 }
 
-fn of_value(value: &Value) -> Val<'_> {
+pub(super) fn of_value(value: &Value) -> Val<'_> {
     match value {
         Value::Null => Val::Null,
         Value::Bool(boolean) => Val::Bool(*boolean),
@@ -347,14 +450,14 @@ fn of_value(value: &Value) -> Val<'_> {
 }
 
 /// The elements of a list, where they are.
-enum Items<'l, 'a> {
+pub(super) enum Items<'l, 'a> {
     Written(&'l [Val<'a>]),
     Given(&'a [Value]),
 }
 
 impl<'l, 'a> Items<'l, 'a> {
     /// The elements of a value, if it is a list.
-    fn of(value: &'l Val<'a>) -> Option<Items<'l, 'a>> {
+    pub(super) fn of(value: &'l Val<'a>) -> Option<Items<'l, 'a>> {
         match value {
             Val::List(items) => Some(Items::Written(items)),
             Val::Array(elements) => Some(Items::Given(elements)),
@@ -362,7 +465,7 @@ impl<'l, 'a> Items<'l, 'a> {
         }
     }
 
-    const fn len(&self) -> usize {
+    pub(super) const fn len(&self) -> usize {
         match self {
             Items::Written(items) => items.len(),
             Items::Given(elements) => elements.len(),
@@ -370,25 +473,13 @@ impl<'l, 'a> Items<'l, 'a> {
     }
 
     /// The elements in their order; none of those that the arguments hold is copied.
-    fn iter(&self) -> impl Iterator<Item = Cow<'l, Val<'a>>> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = Cow<'l, Val<'a>>> {
         let (written, given) = match self {
             Items::Written(items) => (*items, &[][..]),
             Items::Given(elements) => (&[][..], *elements),
         };
         written.iter().map(Cow::Borrowed).chain(given.iter().map(|element| Cow::Owned(of_value(element))))
     }
-}
-
-/// Characters of a text, elements of a list, members of an object.
-fn size(value: &Val<'_>) -> Evaluated<Number> {
-    let size = match value {
-        Val::Text(text) => text.chars().count(),
-        Val::List(items) => items.len(),
-        Val::Array(elements) => elements.len(),
-        Val::Map(object) => object.len(),
-        Val::Null | Val::Bool(_) | Val::Number(_) => return Err(ODD),
-    };
-    Ok(Number::from_u64(u64::try_from(size).unwrap_or(u64::MAX)))
 }
 
 /// How many steps copying a value takes: what the arguments hold is not copied.

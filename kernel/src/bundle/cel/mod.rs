@@ -1,15 +1,18 @@
 //! Conditions of rules: a small part of the Common Expression Language, exact, deterministic and bounded.
 //!
-//! Numbers are decimals and compare exactly, there are no maps to iterate over and no clock but the stamp. What differs from
+//! Numbers are decimals and compare exactly, objects are iterated in the order of their keys, and there is no clock but the stamp. What differs from
 //! CEL differs towards refusing: values of different types are not unequal but an error, and an error on the left of `&&` or
 //! `||` is an error.
 
 mod check;
 mod eval;
+mod facts;
+mod functions;
 mod lex;
 mod parse;
 mod spellings;
 
+use core::cell::OnceCell;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
@@ -21,7 +24,11 @@ use super::pattern::{Pattern, Patterns, lint_boundaries};
 use super::source::Node;
 use super::work::Work;
 use crate::reason::ReasonCode;
-use crate::value::Number;
+use crate::value::{Number, Object, Value};
+
+pub(super) use check::Type;
+use eval::Evaluation;
+use functions::Function;
 
 /// Most bytes of one condition.
 const CONDITION_BYTES_MAX: usize = 4_096;
@@ -32,10 +39,49 @@ const DEPTH_MAX: u32 = 32;
 /// Most bytes of a text that a condition puts together.
 const TEXT_BYTES_MAX: usize = 64 << 10;
 
-/// A compiled condition.
+/// A compiled condition or expression.
 #[derive(Debug, Clone)]
 pub(super) struct Cel {
     root: Expr,
+    source: Box<str>,
+    reading: Reading,
+}
+
+/// What an expression can read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Reading {
+    /// A call that is being decided, with its surroundings and facts.
+    Call,
+    /// Only `args`.
+    Arguments,
+    /// `args` and `result`.
+    Result,
+    /// `args`, `result` and `item`.
+    Item,
+}
+
+impl Reading {
+    /// The variables that are bound outside of any comprehension.
+    const fn variables(self) -> &'static [&'static str] {
+        match self {
+            Reading::Call | Reading::Arguments => &[],
+            Reading::Result => &["result"],
+            Reading::Item => &["result", "item"],
+        }
+    }
+}
+
+/// What the expressions of a tool read. Reading one that is `None` is an error.
+#[derive(Clone, Copy)]
+pub(super) struct Operands<'a> {
+    pub(super) args: Option<&'a Object>,
+    pub(super) result: Option<&'a Value>,
+    pub(super) item: Option<&'a Value>,
+}
+
+/// The key that a value stands for: a string, or a whole number in digits.
+pub(super) fn key_text(value: &Value) -> Option<String> {
+    value.as_str().map(str::to_owned).or_else(|| Some(value.as_number()?.whole()?.to_string()))
 }
 
 /// What a condition can name.
@@ -96,12 +142,16 @@ enum Quantifier {
     All,
     Exists,
     ExistsOne,
+    Map,
+    Filter,
 }
 
 /// One node of a condition; `at` counts characters from the condition's start.
 #[derive(Debug, Clone)]
 struct Expr {
     at: usize,
+    /// Where it starts and ends, if it is the whole condition or an operand of `&&`.
+    span: (usize, usize),
     kind: Kind,
 }
 
@@ -129,6 +179,9 @@ enum Kind {
     TextTest(TextTest, Box<Expr>, Box<Expr>),
     Matches(Box<Expr>, Pattern),
     Quantified(Quantifier, Box<Expr>, Box<Expr>),
+    Fact(Box<str>),
+    HasFact(Box<str>),
+    Call(Function, Vec<Expr>),
 }
 
 /// What is wrong with a condition's text, and where, in characters from its start.
@@ -144,7 +197,8 @@ impl Expr {
     fn parts(&self) -> Vec<&Expr> {
         match &self.kind {
             Kind::Null | Kind::Bool(_) | Kind::Number(_) | Kind::Text(_) | Kind::Name(_) => Vec::new(),
-            Kind::List(items) => items.iter().collect(),
+            Kind::Fact(_) | Kind::HasFact(_) => Vec::new(),
+            Kind::List(items) | Kind::Call(_, items) => items.iter().collect(),
             Kind::Member(on, _) | Kind::Has(on, _) | Kind::Matches(on, _) => vec![on],
             Kind::Not(one) | Kind::Negative(one) | Kind::Size(one) | Kind::LowerAscii(one) => vec![one],
             Kind::Index(a, b)
@@ -169,24 +223,27 @@ impl Fault {
 impl Cel {
     /// Whether the condition reads more of the tool than its name.
     pub(super) fn reads_declaration(&self) -> bool {
-        let mut open = vec![&self.root];
-        while let Some(expr) = open.pop() {
-            if let Kind::Name(Name::Class | Name::Action | Name::Actions | Name::Category | Name::RiskTier) = expr.kind
-            {
-                return true;
-            }
-            open.extend(expr.parts());
-        }
-        false
+        self.reads(&[Name::Class, Name::Action, Name::Actions, Name::Category, Name::RiskTier])
     }
 
     /// Compiles the condition in `node`, or reports what is wrong at its place within the source.
     pub(super) fn read(node: &Node, patterns: &mut Patterns, d: &mut Diagnostics) -> Option<Cel> {
-        let source = text(node, "condition", d)?;
+        Cel::read_expression(node, ("condition", Reading::Call, Type::Bool), patterns, d)
+    }
+
+    /// The same for the value of the key `what`, which can be of the type `wanted`.
+    pub(super) fn read_expression(
+        node: &Node,
+        (what, reading, wanted): (&str, Reading, Type),
+        patterns: &mut Patterns,
+        d: &mut Diagnostics,
+    ) -> Option<Cel> {
+        let source = text(node, what, d)?;
         let parsed = if source.len() > CONDITION_BYTES_MAX {
             Err(Fault::new(0, format!("a condition may have at most {CONDITION_BYTES_MAX} bytes"), "split the rule"))
         } else {
-            parse::parse(source, patterns).and_then(|root| check::check(&root).map(|()| root))
+            parse::parse(source, reading, patterns, d)
+                .and_then(|root| check::check(&root, reading, wanted).map(|()| root))
         };
         match parsed {
             Ok(root) => {
@@ -197,7 +254,7 @@ impl Cel {
                     }
                     open.extend(expr.parts());
                 }
-                Some(Cel { root })
+                Some(Cel { root, source: source.into(), reading })
             }
             Err(fault) => {
                 let at = node.position_within(fault.at);
@@ -229,25 +286,109 @@ impl Cel {
         self.reads(&[Name::Issuer, Name::Claims])
     }
 
-    /// Whether it reads the call's end user.
-    pub(super) fn reads_end_user(&self) -> bool {
-        self.reads(&[Name::EndUser])
+    pub(super) fn source(&self) -> &str {
+        &self.source
+    }
+
+    pub(super) fn reads_arguments(&self) -> bool {
+        self.reads(&[Name::Args])
+    }
+
+    pub(super) fn reads_result(&self) -> bool {
+        (0..).zip(self.reading.variables()).any(|(place, _)| self.reads(&[Name::Bound(place)]))
+    }
+
+    /// Whether a caller can choose its value freely: it reads what the caller states, and no fact.
+    pub(super) fn is_callers_choice(&self) -> bool {
+        self.reads(&[Name::Args, Name::EndUser, Name::Labels]) && self.facts().is_empty()
+    }
+
+    /// Whether it reads facts or the user's words.
+    pub(super) fn reads_knowledge(&self) -> bool {
+        self.nodes().any(|expr| matches!(expr.kind, Kind::Fact(_) | Kind::HasFact(_) | Kind::Call(Function::Said, _)))
+    }
+
+    /// The facts that it reads.
+    pub(super) fn facts(&self) -> BTreeSet<&str> {
+        let names = self.nodes().filter_map(|expr| match &expr.kind {
+            Kind::Fact(name) | Kind::HasFact(name) => Some(&**name),
+            _ => None,
+        });
+        names.collect()
     }
 
     fn reads(&self, names: &[Name]) -> bool {
-        fn within(expr: &Expr, names: &[Name]) -> bool {
-            matches!(&expr.kind, Kind::Name(name) if names.contains(name))
-                || expr.parts().into_iter().any(|part| within(part, names))
-        }
-        within(&self.root, names)
+        self.nodes().any(|expr| matches!(&expr.kind, Kind::Name(name) if names.contains(name)))
     }
 
-    /// Whether the condition holds for the call.
+    fn nodes(&self) -> impl Iterator<Item = &Expr> {
+        let mut open = vec![&self.root];
+        core::iter::from_fn(move || open.pop().inspect(|expr| open.extend(expr.parts())))
+    }
+
+    /// Whether the condition holds for the call. If it is `adverse` or depends on an unknown fact, the facts that it has missed are noted.
     ///
     /// # Errors
     /// `POLICY_ERROR` when it cannot be evaluated: a missing argument, a wrong type, a number that cannot be held exactly.
-    /// `POLICY_BUDGET` when the steps that are left do not suffice.
-    pub(super) fn holds(&self, call: &Call<'_>, situation: &Situation<'_>, work: &Work) -> Result<bool, ReasonCode> {
-        eval::holds(&self.root, call, situation, work)
+    /// `POLICY_BUDGET` when the steps that are left do not suffice. `FACT_MISSING` when it depends on a fact that is not known.
+    pub(super) fn holds(
+        &self,
+        call: &Call<'_>,
+        situation: &Situation<'_>,
+        work: &Work,
+        adverse: bool,
+    ) -> Result<bool, ReasonCode> {
+        let claims = OnceCell::new();
+        let mut evaluation = Evaluation::of_call(call, situation, work, &claims);
+        let held = evaluation.boolean(&self.root);
+        if !evaluation.gaps.is_empty() && (held == Ok(adverse) || held == Err(ReasonCode::FactMissing)) {
+            work.knowledge.lacks(&evaluation.gaps);
+        }
+        held
+    }
+
+    /// The expression's value for a call, with the same errors.
+    pub(super) fn value_of_call(
+        &self,
+        call: &Call<'_>,
+        situation: &Situation<'_>,
+        work: &Work,
+    ) -> Result<Value, ReasonCode> {
+        let claims = OnceCell::new();
+        let mut evaluation = Evaluation::of_call(call, situation, work, &claims);
+        let value = evaluation.owned(&self.root);
+        if value == Err(ReasonCode::FactMissing) {
+            work.knowledge.lacks(&evaluation.gaps);
+        }
+        value
+    }
+
+    /// The value of a tool's expression.
+    pub(super) fn value(&self, operands: Operands<'_>, work: &Work) -> Result<Value, ReasonCode> {
+        let claims = OnceCell::new();
+        Evaluation::of_tool(operands, self.reading, work, &claims).owned(&self.root)
+    }
+
+    /// The first operand of the condition's `&&` that is not true, and why; `None` if the condition holds.
+    pub(super) fn failing_part(&self, call: &Call<'_>, situation: &Situation<'_>, work: &Work) -> Option<String> {
+        let claims = OnceCell::new();
+        let mut evaluation = Evaluation::of_call(call, situation, work, &claims);
+        let mut open = vec![&self.root];
+        while let Some(part) = open.pop() {
+            if let Kind::And(a, b) = &part.kind {
+                open.extend([&**b, &**a]);
+                continue;
+            }
+            let why = match evaluation.boolean(part) {
+                Ok(true) => continue,
+                Ok(false) => "is false",
+                Err(ReasonCode::FactMissing) => "needs a fact that is not known",
+                Err(ReasonCode::PolicyBudget) => "takes too many steps",
+                Err(_) => "fails: a member is missing, or a value has the wrong type or format",
+            };
+            let text: String = self.source.chars().take(part.span.1).skip(part.span.0).collect();
+            return Some(format!("`{}` {why}", text.split_whitespace().collect::<Vec<_>>().join(" ")));
+        }
+        None
     }
 }

@@ -1,13 +1,21 @@
 //! From tokens to a tree: precedence as in CEL, every name resolved, every pattern compiled.
 
+use super::functions::Function;
 use super::lex::{Token, tokens};
-use super::{Arithmetic, Compare, DEPTH_MAX, Expr, Fault, Kind, NODES_MAX, Name, Quantifier, TextTest};
+use super::{Arithmetic, Compare, DEPTH_MAX, Expr, Fault, Kind, NODES_MAX, Name, Quantifier, Reading, TextTest};
+use crate::bundle::error::Diagnostics;
 use crate::bundle::pattern::Patterns;
 
 /// Parses a whole condition.
-pub(super) fn parse(source: &str, patterns: &mut Patterns) -> Result<Expr, Fault> {
+pub(super) fn parse(
+    source: &str,
+    reading: Reading,
+    patterns: &mut Patterns,
+    d: &mut Diagnostics,
+) -> Result<Expr, Fault> {
     let tokens = tokens(source)?;
-    let mut parser = Parser { tokens, next: 0, nodes: 0, depth: 0, bound: Vec::new(), patterns };
+    let bound = reading.variables().iter().map(|name| (*name).to_owned()).collect();
+    let mut parser = Parser { tokens, next: 0, nodes: 0, depth: 0, bound, reading, patterns, d };
     let root = parser.expression()?;
     match parser.peek() {
         Token::End => Ok(root),
@@ -21,7 +29,9 @@ struct Parser<'p> {
     nodes: u32,
     depth: u32,
     bound: Vec<String>,
+    reading: Reading,
     patterns: &'p mut Patterns,
+    d: &'p mut Diagnostics,
 }
 
 /// The parsed operands of an operator, boxed.
@@ -66,7 +76,48 @@ impl Parser<'_> {
         if self.nodes > NODES_MAX {
             return Err(Fault::new(at, format!("a condition may have at most {NODES_MAX} terms"), "split the rule"));
         }
-        Ok(Expr { at, kind })
+        let is_of_call = match &kind {
+            Kind::Name(name) => !matches!(name, Name::Args | Name::Bound(_)),
+            kind => matches!(kind, Kind::Fact(_) | Kind::Call(Function::Said, _)),
+        };
+        if is_of_call && self.reading != Reading::Call {
+            return Err(Fault::new(at, "a tool's expression cannot read this", self.known_names()));
+        }
+        if matches!(
+            kind,
+            Kind::Fact(_) | Kind::Name(Name::EndUser) | Kind::Quantified(Quantifier::Map | Quantifier::Filter, ..)
+        ) {
+            self.d.needs_version(13);
+        }
+        Ok(Expr { at, span: (at, self.at()), kind })
+    }
+
+    /// What to write instead of an unknown name.
+    fn known_names(&self) -> String {
+        let mut names: Vec<&str> = match self.reading {
+            Reading::Call => NAMES.iter().map(|(name, ..)| *name).chain(["facts"]).collect(),
+            reading => ["args"].iter().chain(reading.variables()).copied().collect(),
+        };
+        names.dedup();
+        format!("use one of {}", names.join(", "))
+    }
+
+    /// An operand of `&&`, with its place.
+    fn operand(&mut self) -> Result<Expr, Fault> {
+        let start = self.at();
+        let operand = self.relation()?;
+        Ok(Expr { span: (start, self.at()), ..operand })
+    }
+
+    /// The arguments of a function, up to its closing parenthesis.
+    fn arguments(&mut self, mut arguments: Vec<Expr>) -> Result<Vec<Expr>, Fault> {
+        if *self.peek() != Token::Sign(")") {
+            arguments.push(self.expression()?);
+            while self.take(",") {
+                arguments.push(self.expression()?);
+            }
+        }
+        Ok(arguments)
     }
 
     fn expression(&mut self) -> Result<Expr, Fault> {
@@ -96,16 +147,18 @@ impl Parser<'_> {
         let mut left = self.and()?;
         while self.take("||") {
             let right = self.and()?;
-            left = self.node(left.at, Kind::Or(Box::new(left), Box::new(right)))?;
+            let span = (left.span.0, right.span.1);
+            left = Expr { span, ..self.node(left.at, Kind::Or(Box::new(left), Box::new(right)))? };
         }
         Ok(left)
     }
 
     fn and(&mut self) -> Result<Expr, Fault> {
-        let mut left = self.relation()?;
+        let mut left = self.operand()?;
         while self.take("&&") {
-            let right = self.relation()?;
-            left = self.node(left.at, Kind::And(Box::new(left), Box::new(right)))?;
+            let right = self.operand()?;
+            let span = (left.span.0, right.span.1);
+            left = Expr { span, ..self.node(left.at, Kind::And(Box::new(left), Box::new(right)))? };
         }
         Ok(left)
     }
@@ -238,8 +291,12 @@ impl Parser<'_> {
             "all" => self.quantified(Quantifier::All, on)?,
             "exists" => self.quantified(Quantifier::Exists, on)?,
             "exists_one" | "existsOne" => self.quantified(Quantifier::ExistsOne, on)?,
+            "map" => self.quantified(Quantifier::Map, on)?,
+            "filter" => self.quantified(Quantifier::Filter, on)?,
+            name if Function::is_method(name) => Function::call(at, name, self.arguments(vec![*on])?, self.d)?,
             other => {
-                let hint = "use size, lowerAscii, startsWith, endsWith, contains, matches, all, exists or exists_one";
+                let hint = "use size, lowerAscii, startsWith, endsWith, contains, matches, split, all, exists, exists_one, map, filter, sum, \
+                            getFullYear, getMonth, getDate, getDayOfWeek, getHours or getMinutes";
                 return Err(Fault::new(at, format!("unknown function `{other}` in the condition"), hint));
             }
         };
@@ -255,6 +312,9 @@ impl Parser<'_> {
             return Err(Fault::new(at, format!("`{name}` is already defined"), "rename the variable"));
         }
         self.expect(",")?;
+        if matches!(list.kind, Kind::Name(Name::Args | Name::Claims)) {
+            self.d.needs_version(13);
+        }
         self.bound.push(name);
         let body = self.expression()?;
         self.bound.pop();
@@ -312,10 +372,27 @@ impl Parser<'_> {
             "has" if self.take("(") => {
                 let inner = self.member()?;
                 self.expect(")")?;
-                let Kind::Member(on, member) = inner.kind else {
-                    return Err(Fault::new(at, "the argument of has must be a member", "write it as has(args.name)"));
-                };
-                Kind::Has(on, member)
+                match inner.kind {
+                    Kind::Member(on, member) => Kind::Has(on, member),
+                    Kind::Fact(name) => Kind::HasFact(name),
+                    _ => {
+                        return Err(Fault::new(
+                            at,
+                            "the argument of has must be a member",
+                            "write it as has(args.name)",
+                        ));
+                    }
+                }
+            }
+            name if Function::GLOBAL.contains(&name) && self.take("(") => {
+                let call = Function::call(at, name, self.arguments(Vec::new())?, self.d)?;
+                self.expect(")")?;
+                call
+            }
+            // Bundles from before kernel version 13 may have a variable named `facts`.
+            "facts" if !self.bound.iter().any(|bound| bound == name) => {
+                self.expect(".")?;
+                Kind::Fact(self.name()?.into())
             }
             // Bundles from before kernel version 12 may have a variable named `identity`.
             "run" | "context" | "identity" if name != "identity" || !self.bound.iter().any(|bound| bound == name) => {
@@ -328,14 +405,12 @@ impl Parser<'_> {
                     })?,
                 )
             }
-            name => {
-                match self.bound.iter().position(|bound| bound == name) {
-                    Some(place) => Kind::Name(Name::Bound(u32::try_from(place).unwrap_or(u32::MAX))),
-                    None => Kind::Name(resolve(name, None).ok_or_else(|| {
-                        Fault::new(at, format!("unknown name `{name}` in the condition"), known_names())
-                    })?),
-                }
-            }
+            name => match self.bound.iter().position(|bound| bound == name) {
+                Some(place) => Kind::Name(Name::Bound(u32::try_from(place).unwrap_or(u32::MAX))),
+                None => Kind::Name(resolve(name, None).ok_or_else(|| {
+                    Fault::new(at, format!("unknown name `{name}` in the condition"), self.known_names())
+                })?),
+            },
         };
         self.node(at, kind)
     }
@@ -369,13 +444,6 @@ const NAMES: [(&str, Option<&str>, Name); 22] = [
 
 fn resolve(name: &str, member: Option<&str>) -> Option<Name> {
     NAMES.iter().find(|(known, of, _)| (*known, *of) == (name, member)).map(|(_, _, name)| *name)
-}
-
-/// What to write instead of an unknown name.
-fn known_names() -> String {
-    let mut names: Vec<&str> = NAMES.iter().map(|(name, ..)| *name).collect();
-    names.dedup();
-    format!("use one of {}", names.join(", "))
 }
 
 /// What to write instead of an unknown member of `run`, `context` or `identity`.

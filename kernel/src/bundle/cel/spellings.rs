@@ -1,12 +1,12 @@
 //! The member names that a condition reads, as far as its source spells them out.
 
-use super::{Cel, Expr, Kind, Name};
+use super::{Cel, Expr, Kind, Name, Quantifier};
 use crate::bundle::spelling::{NodeIndex, ROOT, SpellingsBuilder};
 
 impl Cel {
     /// Adds the names in `args.a`, `args["a"]`, `has(args.a)` and `"a" in args`, at any depth and through the variables of comprehensions.
     pub(in crate::bundle) fn add_spellings(&self, builder: &mut SpellingsBuilder) {
-        visit(&self.root, &mut Vec::new(), builder);
+        visit(&self.root, &mut vec![None; self.reading.variables().len()], builder);
     }
 }
 
@@ -36,12 +36,12 @@ fn visit(expr: &Expr, bound: &mut Vec<Option<NodeIndex>>, builder: &mut Spelling
             }
             None
         }
-        Kind::Quantified(_, list, body) => {
-            let element = visit(list, bound, builder).map(|list| builder.any_element(list));
-            bound.push(element);
+        Kind::Quantified(quantifier, list, body) => {
+            let list = visit(list, bound, builder);
+            bound.push(list.map(|list| builder.any_element(list)));
             visit(body, bound, builder);
             bound.pop();
-            None
+            list.filter(|_| *quantifier == Quantifier::Filter)
         }
         _ => {
             for part in expr.parts() {

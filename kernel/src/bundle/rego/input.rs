@@ -77,7 +77,7 @@ fn optional(text: Option<&str>) -> Rego {
 }
 
 /// How many nodes the document has, counted before it is made: its values, and its texts by their length.
-pub(super) fn nodes(input: &RegoInput<'_>, situation: &Situation<'_>) -> u64 {
+pub(super) fn nodes(input: &RegoInput<'_>, situation: &Situation<'_>, facts: Option<&Object>) -> u64 {
     /// Everything besides arguments and lists.
     const FIXED_NODES: u64 = 40;
     let texts = |items: &[&str]| items.iter().map(|text| text_nodes(text)).fold(0, u64::saturating_add);
@@ -88,6 +88,7 @@ pub(super) fn nodes(input: &RegoInput<'_>, situation: &Situation<'_>) -> u64 {
     members_nodes(input.args)
         .saturating_add(lists)
         .saturating_add(identity)
+        .saturating_add(facts.map_or(0, members_nodes))
         .saturating_add(texts(situation.end_user.as_slice()))
         .saturating_add(FIXED_NODES)
 }
@@ -116,7 +117,7 @@ fn value_nodes(value: &Value) -> u64 {
 const TOLD_BYTES_PER_NODE: u64 = 64;
 
 /// The document; `None` when a number in the arguments would lose digits.
-pub(super) fn document(input: &RegoInput<'_>, situation: &Situation<'_>) -> Option<Rego> {
+pub(super) fn document(input: &RegoInput<'_>, situation: &Situation<'_>, facts: Option<&Object>) -> Option<Rego> {
     let RegoInput { tool, run, .. } = input;
     // Absent for all other callers, so that their document is the same in every kernel version.
     let identity = match situation.identity {
@@ -124,6 +125,10 @@ pub(super) fn document(input: &RegoInput<'_>, situation: &Situation<'_>) -> Opti
             let claims = convert::object_to_rego(&claims_object(&known.claims))?;
             Some(("identity", object([("claims", claims), ("issuer", Rego::from(known.issuer.as_str()))])))
         }
+        None => None,
+    };
+    let facts = match facts {
+        Some(facts) => Some(("facts", convert::object_to_rego(facts)?)),
         None => None,
     };
     let members = [
@@ -156,6 +161,10 @@ pub(super) fn document(input: &RegoInput<'_>, situation: &Situation<'_>) -> Opti
         ),
     ];
     Some(object(
-        members.into_iter().chain(identity).chain(situation.end_user.map(|user| ("end_user", Rego::from(user)))),
+        members
+            .into_iter()
+            .chain(identity)
+            .chain(facts)
+            .chain(situation.end_user.map(|user| ("end_user", Rego::from(user)))),
     ))
 }

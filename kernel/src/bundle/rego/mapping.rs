@@ -74,7 +74,7 @@ impl InputMapping {
             d.error_hint(at, BundleErrorKind::UnknownName, format!("`{text}` never exists"), &hint);
             return None;
         }
-        if path.first().is_some_and(|member| member == "end_user") {
+        if path.first().is_some_and(|member| member == "end_user" || member == "facts") {
             d.needs_version(13);
         }
         Some(InputMapping::Reference(at, path))

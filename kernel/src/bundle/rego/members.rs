@@ -4,8 +4,8 @@ use crate::bundle::error::nearest_hint;
 
 /// Every member that is not a closed object.
 #[rustfmt::skip]
-const LEAVES: [&str; 21] = [
-    "args", "chain", "context.labels", "context.risk_milli", "end_user", "environment", "identity.claims",
+const LEAVES: [&str; 22] = [
+    "args", "chain", "context.labels", "context.risk_milli", "end_user", "environment", "facts", "identity.claims",
     "identity.issuer", "run.calls", "run.denied", "run.egress",
     "run.mode", "run.sensitive_reads", "subject", "taint", "time_ns", "tool.actions", "tool.category", "tool.class",
     "tool.name", "tool.risk_tier",
@@ -25,7 +25,7 @@ pub(super) fn unknown(path: &[String]) -> Option<String> {
         let below = path.get(leaf.split('.').count()..).unwrap_or_default();
         let is_element = is_list && matches!(below, [index] if index.parse::<usize>().is_ok());
         leaf.split('.').zip(path).all(|(known, step)| known == step)
-            && (below.is_empty() || ["args", "identity.claims"].contains(leaf) || is_element)
+            && (below.is_empty() || ["args", "facts", "identity.claims"].contains(leaf) || is_element)
     };
     if LEAVES.iter().any(exists) {
         return None;

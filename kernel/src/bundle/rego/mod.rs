@@ -250,12 +250,12 @@ impl RegoPolicy {
         budget: u64,
     ) -> (run::End, fuel::Fuel) {
         let situation = &facts.situation();
-        let told = input::nodes(input, situation);
+        let told = input::nodes(input, situation, facts.tables());
         let mut fuel = fuel::Fuel::new(budget.min(BUDGET_MAX), told.saturating_add(self.data_nodes));
         if fuel.told(told).is_err() {
             return (run::End::Exhausted, fuel::Fuel::new(0, 0));
         }
-        let Some(mut document) = input::document(input, situation) else {
+        let Some(mut document) = input::document(input, situation, facts.tables()) else {
             let cause = "a number in the arguments cannot be represented exactly".to_owned();
             return (run::End::Failed(cause), fuel);
         };

@@ -24,8 +24,8 @@ use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
 use crate::rules::{Rules, Version, version_in_force};
 use crate::stamp::Purpose;
+use crate::state::StateRead;
 use crate::state::keys::PendingCall;
-use crate::state::{Record, StateKey, StateRead};
 use crate::verdict::Verdict;
 
 /// A call that waited.
@@ -120,10 +120,7 @@ pub(super) fn active<S: StateRead>(
     tenant: &TenantId,
     environment: &str,
 ) -> Option<Arc<CompiledBundle>> {
-    match ctx.state.get(&StateKey::ActiveBundle(tenant.clone(), environment.to_owned())).as_deref() {
-        Some(Record::ActiveBundle(active)) => ctx.state.bundle(&active.bundle),
-        _ => None,
-    }
+    crate::decide::active_bundle(ctx.state, tenant, environment)
 }
 
 /// The decision is tied to what those who agreed have set.

@@ -8,7 +8,7 @@ use super::{approval, policy_hash, signatures};
 use crate::bundle::ApprovalNeed;
 use crate::decide::call::{CallRequest, EarlierAttempt};
 use crate::decide::context::Context;
-use crate::decide::evaluate::try_call;
+use crate::decide::evaluate::{facts, try_call};
 use crate::reason::ReasonCode;
 use crate::rules::Version;
 use crate::state::StateRead;
@@ -22,7 +22,7 @@ pub(super) enum Requirement {
     Same,
     /// No approval.
     Nothing,
-    /// Another approval, or it forbids the call.
+    /// Another approval, or it forbids the call, or the facts that approvers saw have changed.
     Other,
 }
 
@@ -66,6 +66,19 @@ pub(super) fn requirement<S: StateRead>(
     signs: bool,
 ) -> Requirement {
     let tenant = &asked.caller.tenant;
+    let as_of =
+        Version::in_force(ctx.state).has_facts().then(|| ApprovalDetailsRecord::of(ctx.state, tenant, id).facts_as_of);
+    let again = Some(EarlierAttempt::of(pending));
+    let repeated = || {
+        let mut evaluate = asked.evaluate.clone();
+        evaluate.context.approval_id = None;
+        evaluate
+    };
+    if let Some(as_of) = as_of.filter(|as_of| as_of.0 > 0)
+        && facts::have_changed(ctx, &CallRequest { evaluate: &repeated(), again, ..*asked }, as_of)
+    {
+        return Requirement::Other;
+    }
     let Some(known) = approval(ctx, tenant, id).filter(|known| is_older(ctx.state, tenant, known)) else {
         return Requirement::Same;
     };
@@ -73,10 +86,7 @@ pub(super) fn requirement<S: StateRead>(
     if signatures::signed_bundle(ctx.state, tenant, id, signs).is_some_and(|signed| Some(signed) != bundle) {
         return Requirement::Other;
     }
-    let mut evaluate = asked.evaluate.clone();
-    evaluate.context.approval_id = None;
-    let again = Some(EarlierAttempt::of(pending));
-    let Some((effective, outcome)) = try_call(ctx, &CallRequest { evaluate: &evaluate, again, ..*asked }) else {
+    let Some((effective, outcome)) = try_call(ctx, &CallRequest { evaluate: &repeated(), again, ..*asked }) else {
         return Requirement::Same;
     };
     let lacks_signatures =

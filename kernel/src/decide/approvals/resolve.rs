@@ -287,7 +287,7 @@ fn is_superseded<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'
         };
         requirement(ctx, &asked, (&answer.command.approval, call), answer.proof.is_some()) == Requirement::Other
     };
-    is_older(ctx.state, answer.tenant, &answer.known) && (!has_lifecycle(ctx) || is_other())
+    if has_lifecycle(ctx) { is_other() } else { is_older(ctx.state, answer.tenant, &answer.known) }
 }
 
 /// The arguments that are agreed to: they fit the tool, and differ only where an approver may change them.

@@ -3,10 +3,12 @@
 use assent_ledger::hash::Hash;
 
 use super::layers::Layers;
-use crate::bundle::{Adjustment, Behaviour, CompiledBundle, Limits, Outcome, Tool, Work};
+use crate::bundle::{Adjustment, Behaviour, CompiledBundle, Knowledge, Limits, Outcome, Tool, Work};
 use crate::charge::Shares;
 use crate::command::{Evaluate, Signals};
+use crate::counters::CounterCharge;
 use crate::event::{Effects, ModeTrigger, OrchestrationAdjusted};
+use crate::facts::FactsPayload;
 use crate::reason::ReasonCode;
 use crate::rules::Rules;
 use crate::state::keys::{RunMode, RunRecord, SubjectStateRecord};
@@ -57,6 +59,9 @@ pub(super) struct Judgement {
     pub(super) mode_change: Option<(RunMode, ModeTrigger, Option<Behaviour>)>,
     /// What the call adds to contracts across steps, as a payload.
     pub(super) accumulate: Option<Vec<u8>>,
+    /// What it adds to the counters of budgets.
+    pub(super) charges: Vec<CounterCharge>,
+    pub(super) facts: Option<FactsPayload>,
     pub(super) replacement: Option<ReplacementCall>,
     /// Whether a budget was asked.
     pub(super) budget_asked: bool,
@@ -88,6 +93,8 @@ impl Judgement {
             seen: Vec::new(),
             mode_change: None,
             accumulate: None,
+            charges: Vec::new(),
+            facts: None,
             replacement: None,
             budget_asked: false,
             new_in_run: false,
@@ -110,10 +117,13 @@ impl Judgement {
     /// its budgets are and what the enforcement point lacks does not count.
     pub(super) fn is_strike(&self) -> bool {
         let codes = &self.outcome.codes;
+        // A rule that lacks a look-up has not judged the call.
+        let is_excused =
+            |code: &ReasonCode| codes.contains(&ReasonCode::FactMissing) && Knowledge::DENIALS.contains(code);
         // What could not be paid for counts as if it matched, and was not judged.
         self.outcome.verdict == Verdict::Deny
             && !self.is_excused
-            && codes.iter().any(|code| code.is_strike())
+            && codes.iter().any(|code| code.is_strike() && !is_excused(code))
             && !codes.contains(&ReasonCode::PolicyBudget)
     }
 }

@@ -59,6 +59,11 @@ impl Layers {
         self.baseline.as_deref()
     }
 
+    /// Whether the runtime rules read facts or the user's words.
+    pub(super) fn use_facts(&self) -> bool {
+        self.runtime.as_ref().is_some_and(|rules| rules.uses_facts)
+    }
+
     /// Notes which layers were asked.
     pub(super) fn note(&self, effects: &mut Effects) {
         effects.baseline = self.baseline.as_ref().map(|bundle| bundle.hash());

@@ -28,7 +28,7 @@ use crate::value::Object;
 use crate::verdict::Verdict;
 
 /// The state and context that policy evaluation can read for one call.
-struct EvaluationContext<'a, S: StateRead> {
+pub(super) struct EvaluationContext<'a, S: StateRead> {
     state: &'a S,
     scope: Scope<'a>,
     mode: RunMode,
@@ -110,22 +110,18 @@ impl<S: StateRead> Facts for EvaluationContext<'_, S> {
     }
 }
 
-/// What policy says about a call that rests on this capability; with a verdict of compute, also what is to run in its place. In
-/// observe mode the call itself runs, unless the baseline replaces it: what it adds up and what the baseline says about it is then what counts.
-pub(super) fn vote<S: StateRead>(
-    ctx: &Context<'_, S>,
-    asked: &CallRequest<'_>,
-    called: &CheckedCall<'_>,
+/// The surroundings of a call that rests on this capability.
+pub(super) fn context<'a, S: StateRead>(
+    ctx: &Context<'a, S>,
+    asked: &'a CallRequest<'a>,
+    called: &CheckedCall<'a>,
     cover: Cover,
-    observe: bool,
-) -> (Outcome, Option<ReplacementCall>, Option<String>) {
+) -> EvaluationContext<'a, S> {
     let CheckedCall { subject, run_id, run, mode, .. } = *called;
-    let cover_of = |tool: &Tool, args: &Object| covered(ctx, asked, called, run_id, (tool, args));
-    let lease = cover.lease.clone();
     let scope =
         Scope { tenant: &asked.caller.tenant, environment: &asked.evaluate.environment, run_id, subject, now: ctx.now };
     let (risk_milli, adjusted) = (called.reported.risk_milli.unwrap_or_default(), called.adjustment);
-    let mut facts = EvaluationContext {
+    EvaluationContext {
         state: ctx.state,
         scope,
         mode,
@@ -138,7 +134,21 @@ pub(super) fn vote<S: StateRead>(
         replacing: false,
         written: Cow::Borrowed(called.written),
         rules: called.rules,
-    };
+    }
+}
+
+/// What policy says about a call that rests on this capability; with a verdict of compute, also what is to run in its place. In
+/// observe mode the call itself runs, unless the baseline replaces it: what it adds up and what the baseline says about it is then what counts.
+pub(super) fn vote<S: StateRead>(
+    ctx: &Context<'_, S>,
+    asked: &CallRequest<'_>,
+    called: &CheckedCall<'_>,
+    cover: Cover,
+    observe: bool,
+) -> (Outcome, Option<ReplacementCall>, Option<String>) {
+    let cover_of = |tool: &Tool, args: &Object| covered(ctx, asked, called, called.run_id, (tool, args));
+    let lease = cover.lease.clone();
+    let mut facts = context(ctx, asked, called, cover);
     let call = Call { subject: called.subject, tool: called.tool, args: called.args };
     let mut outcome = called.layers.evaluate(called.bundle, &call, &facts, called.work);
     let Some(replacement) = outcome.replacement.take() else { return (outcome, None, lease) };

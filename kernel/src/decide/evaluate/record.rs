@@ -24,8 +24,9 @@ pub(super) fn decision(stamp: &Stamp, asked: &CallRequest<'_>, judged: Judgement
     let subject = asked.subject().map(str::to_owned);
     let effective = judged.effective();
     let mut payloads = payloads(evaluate);
-    let Judgement { run_id, bundle, schema, outcome, mut effects, observe, replacement, counts, accumulate, .. } =
-        judged;
+    let Judgement {
+        run_id, bundle, schema, outcome, mut effects, observe, replacement, counts, accumulate, facts, ..
+    } = judged;
     let salt: [u8; 32] = stamp.derive(Purpose::RequestSalt, 0);
     let commit = |evaluate: &Evaluate, schema: Option<&Hash>| {
         sha256(&[&salt, &request_hash(&caller.tenant, subject.as_deref(), evaluate, schema).0])
@@ -54,6 +55,7 @@ pub(super) fn decision(stamp: &Stamp, asked: &CallRequest<'_>, judged: Judgement
         payloads.push(PayloadIntent { role: ACCUMULATE_ROLE, content_type, bytes });
     }
     payloads.extend(obligations::detail(&effects.obligations, &outcome));
+    payloads.extend(facts.map(|facts| facts.to_payload()));
     let total = u32::try_from(outcome.rules.len()).unwrap_or(u32::MAX);
     let shown = outcome.rules.iter().take(RULES_SHOWN_MAX).map(|id| String::from(&**id)).collect();
     let ratio = u64::from(outcome.contract_passed) * 1_000 / u64::from(outcome.contract_total.max(1));

@@ -5,7 +5,8 @@ use assent_ledger::hash::Hash;
 use super::judgement::{ActingSubject, CheckedCall, Judgement, against};
 use super::layers::Layers;
 use super::{
-    behaviour, called, charges, nesting, obligations, orchestration, policy, rego, room, run_mode, runaway, undeclared,
+    behaviour, called, charges, counters, facts, nesting, obligations, orchestration, policy, rego, room, run_mode,
+    runaway, undeclared,
 };
 use crate::bundle::{Outcome, Work};
 use crate::decide::approvals;
@@ -44,9 +45,13 @@ pub(super) fn steps<S: StateRead>(
     judged.schema = Some(tool.schema_hash());
     judged.only_reads = tool.category() == Some("read");
     let rules = Rules::of(version_in_force(ctx.state));
-    let work = &Work::with_path_roots(asked.evaluate.context.path_roots()).under(Version::in_force(ctx.state));
-    let args = called::arguments((&bundle, tool), (asked.evaluate, asked.arguments), rules, work)?;
+    let mut work = Work::with_path_roots(asked.evaluate.context.path_roots()).under(Version::in_force(ctx.state));
+    let args = called::arguments((&bundle, tool), (asked.evaluate, asked.arguments), rules, &work)?;
     let layers = Layers::of(ctx, asked)?;
+    if bundle.uses_facts() || layers.use_facts() {
+        work.knowledge = facts::knowledge(ctx, asked, who, &bundle);
+    }
+    let work = &work;
     layers.note(&mut judged.effects);
     if let Err(error) = layers.check_spelling(&bundle, tool, &args, work) {
         judged.outcome = called::misspelled(&error);
@@ -202,4 +207,7 @@ fn vote<S: StateRead>(
             judged.outcome = Outcome::deny(code);
         }
     }
+    let runs = other.unwrap_or(called.tool);
+    counters::charge(ctx, asked, called, (runs, chain), judged);
+    judged.facts = called.work.knowledge.payload(runs);
 }

@@ -4,7 +4,7 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId, Time};
 
 use super::recent_calls::CallDigest;
-use crate::codec::{Bytes, List, Pair, Plain, Text, record};
+use crate::codec::{Appended, Bytes, List, Pair, Plain, Text, record};
 use crate::limits::{
     END_USER_BYTES_MAX, INDEXED_APPROVALS_MAX, NAME_BYTES_MAX, PAYLOAD_BYTES_MAX, SUSPENDED_CALLS_MAX,
 };
@@ -12,7 +12,7 @@ use crate::state::{Record, StateKey, StateRead};
 use crate::terms::approval::Binding;
 
 /// Most payloads that a call keeps.
-pub(crate) const RETAINED_PAYLOADS_MAX: usize = 6;
+pub(crate) const RETAINED_PAYLOADS_MAX: usize = 8;
 
 record! {
     /// The state of an allowed call that its outcome or its resumption needs. It is the default for a decision before version 13.
@@ -37,6 +37,8 @@ record! {
         pub has_named_executor: bool,
         /// Whether its outcome was reported as unknown since it was last redeemed.
         pub has_unknown_outcome: bool,
+        /// Whether its decision has the payload `facts`, even if that was erased.
+        pub uses_facts: bool as Appended,
     }
 
     /// The state of an approval that [`ApprovalRecord`](super::ApprovalRecord) has no field for.
@@ -55,6 +57,8 @@ record! {
         pub answer: Option<Seq>,
         /// The digest of its call, while that is stored. One tick can end hundreds of approvals, and must not parse their calls.
         pub call: Option<Hash>,
+        /// The decision that approvers see, if it has relied on facts; otherwise 0.
+        pub facts_as_of: Seq as Appended,
     }
 
     /// The end users who have an approval or a refusal of one call. It keeps their names, and digests of them, out of the state's keys.

@@ -38,7 +38,7 @@ record! {
 }
 
 /// The bytes of a key after their length.
-struct KeyBytes;
+pub(super) struct KeyBytes;
 
 impl Form<StateKey> for KeyBytes {
     fn write(value: &StateKey, w: &mut Writer) {

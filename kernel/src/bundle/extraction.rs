@@ -1,0 +1,127 @@
+//! Evaluating a tool's `remember`, `forget` and `usage` for one call. It has a step limit of its own, and whatever fails is unknown.
+
+use core::cell::OnceCell;
+
+use super::cel::{Cel, Operands};
+use super::limits::EXTRACTION_STEPS_MAX;
+use super::remember::{Remember, Remembered};
+use super::tool::Tool;
+use super::work::Work;
+use crate::charge::Unit;
+use crate::facts::result_of;
+use crate::limits::{FACT_BYTES_MAX, FACT_KEY_BYTES_MAX};
+use crate::state::keys::facts::{FactValue, ITEM_BYTES};
+use crate::value::{Object, Value, parse_object};
+
+/// One call's arguments and result.
+pub(crate) struct Extraction<'b> {
+    tool: &'b Tool,
+    args: Option<Object>,
+    output: Option<&'b [u8]>,
+    result: OnceCell<Option<Value>>,
+    work: Work,
+}
+
+/// The usage that a result states.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct ResultUsage([Option<u64>; 2]);
+
+impl ResultUsage {
+    pub(crate) const fn of(self, unit: Unit) -> Option<u64> {
+        match (unit, self.0) {
+            (Unit::Calls, _) => None,
+            (Unit::Tokens, [tokens, _]) => tokens,
+            (Unit::CostMicroUsd, [_, cost]) => cost,
+        }
+    }
+}
+
+impl<'b> Extraction<'b> {
+    /// `inputs` and `output` are `None` if they are unknown.
+    pub(crate) fn new(tool: &'b Tool, inputs: Option<&[u8]>, output: Option<&'b [u8]>) -> Extraction<'b> {
+        let args = inputs.filter(|_| tool.facts.reads_arguments()).and_then(|inputs| parse_object(inputs).ok());
+        let args = args.map(|args| tool.meaning.arguments(&tool.without_nulls(&args).unwrap_or(args)).into_owned());
+        let work = Work::default();
+        work.steps.set(EXTRACTION_STEPS_MAX);
+        Extraction { tool, args, output, result: OnceCell::new(), work }
+    }
+
+    pub(crate) fn has_clauses(&self) -> bool {
+        !self.tool.facts.remember.is_empty() || !self.tool.facts.forget.is_empty()
+    }
+
+    /// For each clause: its fact, its key if the arguments alone determine it, and whether it forgets.
+    pub(crate) fn targets(&self) -> impl Iterator<Item = (&str, Option<String>, bool)> {
+        let operands = Operands { args: self.args.as_ref(), result: None, item: None };
+        let remember = self.tool.facts.remember.iter().map(move |clause| {
+            (&*clause.fact, clause.key.as_ref().map_or(Some(String::new()), |key| self.key(key, operands)), false)
+        });
+        let forget = self.tool.facts.forget.iter();
+        remember.chain(
+            forget
+                .map(move |clause| (&*clause.fact, clause.key.as_ref().and_then(|key| self.key(key, operands)), true)),
+        )
+    }
+
+    /// The clauses that remember a fact.
+    pub(crate) fn remembering(&self, fact: &str) -> impl Iterator<Item = &'b Remember> {
+        self.tool.facts.remember.iter().filter(move |clause| *clause.fact == *fact)
+    }
+
+    /// The keys and values that a clause takes from the call; `None` if any of them is unknown, or they exceed a run's space.
+    pub(crate) fn rows(&self, clause: &Remember) -> Option<Vec<(String, FactValue)>> {
+        let operands = self.operands();
+        let items = match &clause.each {
+            Some(each) => match each.value(operands, &self.work).ok()? {
+                Value::Array(items) => items,
+                _ => return None,
+            },
+            None => vec![Value::Null],
+        };
+        let (mut rows, mut bytes) = (Vec::new(), 0);
+        for item in &items {
+            let operands = Operands { item: Some(item), ..operands };
+            match clause.when.as_ref().map_or(Ok(Value::Bool(true)), |when| when.value(operands, &self.work)) {
+                Ok(Value::Bool(true)) => {}
+                Ok(Value::Bool(false)) => continue,
+                _ => return None,
+            }
+            let key = clause.key.as_ref().map_or(Some(String::new()), |key| self.key(key, operands))?;
+            let json = self.value(&clause.value, operands)?.to_json();
+            bytes += ITEM_BYTES + key.len() + json.len();
+            rows.push((key, FactValue::of_json(Some(json).filter(|_| bytes <= FACT_BYTES_MAX)?)?));
+        }
+        Some(rows)
+    }
+
+    /// Amounts are rounded up.
+    pub(crate) fn usage(&self) -> ResultUsage {
+        self.work.steps.set(EXTRACTION_STEPS_MAX);
+        ResultUsage(self.tool.facts.usage.each_ref().map(|expression| {
+            let amount =
+                expression.as_ref().filter(|_| self.output.is_some())?.value(self.operands(), &self.work).ok()?;
+            Some(u64::try_from(amount.as_number()?.ceil_scaled(0)).unwrap_or(u64::MAX))
+        }))
+    }
+
+    fn operands(&self) -> Operands<'_> {
+        let parsed = || Some(self.tool.meaning.value(&result_of(self.output?)?));
+        Operands { args: self.args.as_ref(), result: self.result.get_or_init(parsed).as_ref(), item: None }
+    }
+
+    fn key(&self, key: &Cel, operands: Operands<'_>) -> Option<String> {
+        super::cel::key_text(&key.value(operands, &self.work).ok()?).filter(|key| key.len() <= FACT_KEY_BYTES_MAX)
+    }
+
+    fn value(&self, value: &Remembered, operands: Operands<'_>) -> Option<Value> {
+        match value {
+            Remembered::Presence => Some(Value::Bool(true)),
+            Remembered::Value(value) => value.value(operands, &self.work).ok(),
+            Remembered::Members(members) => {
+                let member =
+                    |(name, value): &(String, Cel)| Some((name.clone(), value.value(operands, &self.work).ok()?));
+                Object::new(members.iter().map(member).collect::<Option<_>>()?).ok().map(Value::Object)
+            }
+        }
+    }
+}

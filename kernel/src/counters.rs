@@ -1,0 +1,167 @@
+//! Budgets that are counted in [`CountersRecord`]s: where a key's counter is, what a call is charged, and what is left of any budget.
+//!
+//! Amounts and keys derive from arguments, so a charge is part of the decision's payload `accumulate` and never of its leaf.
+
+use assent_ledger::hash::sha256;
+use assent_ledger::ids::{TenantId, Time};
+
+use crate::bundle::{Budget, CounterTerms};
+use crate::charge::{RUN_HOLDER, Scope, Unit, budget_key};
+use crate::codec::{Text, record};
+use crate::limits::{COUNTER_KEY_BYTES_MAX, COUNTER_SHARDS, NAME_BYTES_MAX, TEXT_BYTES_MAX};
+use crate::state::keys::counters::Amount;
+use crate::state::keys::{Counted, CountedKind, CountersRecord};
+use crate::state::{Record, StateKey, StateRead};
+
+record! {
+    /// What a decision adds to one counter.
+    #[derive(Clone, PartialEq, Eq)]
+    pub(crate) struct CounterCharge {
+        /// The text of the record's state key.
+        pub(crate) record: String as Text<TEXT_BYTES_MAX>,
+        pub(crate) key: String as Text<COUNTER_KEY_BYTES_MAX>,
+        /// The name of the unit whose usage settles it; `None` for an amount from the arguments.
+        pub(crate) unit: Option<String> as Text<NAME_BYTES_MAX>,
+        /// When it stops counting.
+        pub(crate) ends: Time,
+        pub(crate) amount: Amount,
+    }
+}
+
+/// The text of the state key under which a key's counter is stored.
+pub(crate) fn record_text(
+    state: &impl StateRead,
+    (tenant, environment): (&TenantId, &str),
+    (budget, terms): (&Budget, &CounterTerms),
+    (holder, key): (&str, &str),
+) -> String {
+    // Agents do not know the tenant's blinding value, so they cannot choose keys that fill one shard.
+    let shard = match state.get(&StateKey::Tenant(tenant.clone())).as_deref() {
+        Some(Record::Tenant(known)) if !key.is_empty() => {
+            let [high, low, ..] = sha256(&[b"assent counter shard/1\n", &known.blind, key.as_bytes()]).0;
+            u16::from_be_bytes([high, low]) % COUNTER_SHARDS
+        }
+        _ => 0,
+    };
+    format!("{environment}|{}|{holder}|{}|{shard}", budget.id, terms.digest)
+}
+
+/// Reads the record under this text, which is empty if none is stored.
+pub(crate) fn with_record<T>(
+    state: &impl StateRead,
+    tenant: &TenantId,
+    text: &str,
+    read: impl FnOnce(&CountersRecord) -> T,
+) -> T {
+    match state.named(StateKey::Counters, tenant, &[text]).as_deref() {
+        Some(Record::Counters(known)) => read(known),
+        _ => read(&CountersRecord::default()),
+    }
+}
+
+/// Whose use of an environment's budgets is requested. A budget needs the parts that its `scope` and `key` distinguish.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct BudgetQuery {
+    /// The subject, for budgets of scope `principal`.
+    pub subject: Option<String>,
+    /// The run, for budgets of scope `run`.
+    pub run_id: Option<String>,
+    /// The key, for budgets that have one.
+    pub key: Option<String>,
+}
+
+/// A budget and what is left of it. Amounts are decimal numbers.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct BudgetStatus {
+    /// The budget's id.
+    pub id: String,
+    /// Its scope.
+    pub scope: Scope,
+    /// The source of its `key`, if it has one.
+    pub key: Option<String>,
+    /// The name of its unit, or the source of its `amount`.
+    pub measure: String,
+    /// Its window, such as `day (Europe/Berlin)` or `rolling 24h`.
+    pub window: String,
+    /// Its limit.
+    pub limit: u64,
+    /// What is spent or reserved; `None` if the query lacks a part that the budget needs.
+    pub used: Option<String>,
+    /// The limit less `used`, at least 0.
+    pub left: Option<String>,
+    /// The next time at which `used` falls, if it ever does.
+    pub next_release: Option<Time>,
+}
+
+/// The budgets of an environment's active bundle, in the order written; `None` if no bundle is active.
+pub fn budget_status(
+    state: &impl StateRead,
+    (tenant, environment): (&TenantId, &str),
+    query: &BudgetQuery,
+    now: Time,
+) -> Option<Vec<BudgetStatus>> {
+    let bundle = crate::decide::active_bundle(state, tenant, environment)?;
+    let status = |budget: &Budget| {
+        let (used, next_release) = usage(state, (tenant, environment), budget, query, now).unzip();
+        let terms = budget.counter_terms();
+        let amount = terms.and_then(|terms| terms.amount_source());
+        BudgetStatus {
+            id: budget.id.to_string(),
+            scope: budget.scope,
+            key: terms.and_then(|terms| terms.key_source()).map(str::to_owned),
+            measure: amount.unwrap_or(budget.unit.name()).to_owned(),
+            window: terms.map_or(budget.period.name(), |terms| &terms.window_text).to_owned(),
+            limit: budget.limit,
+            used: used.map(|used| used.to_string()),
+            left: used.map(|used| Amount::whole(budget.limit).minus(used).to_string()),
+            next_release: next_release.flatten(),
+        }
+    };
+    Some(bundle.budgets().iter().map(status).collect())
+}
+
+fn usage(
+    state: &impl StateRead,
+    (tenant, environment): (&TenantId, &str),
+    budget: &Budget,
+    query: &BudgetQuery,
+    now: Time,
+) -> Option<(Amount, Option<Time>)> {
+    let holder = match budget.scope {
+        Scope::Run => [RUN_HOLDER, query.run_id.as_deref()?].concat(),
+        Scope::Principal => ["principal:", query.subject.as_deref()?].concat(),
+        Scope::Tenant => "tenant".to_owned(),
+    };
+    if let Some(terms) = budget.counter_terms() {
+        let key =
+            if terms.key_source().is_some() { crate::bundle::compared_text(query.key.as_deref()?) } else { "".into() };
+        let text = record_text(state, (tenant, environment), (budget, terms), (&holder, &key));
+        return Some(with_record(state, tenant, &text, |record| {
+            (record.used(&key, now), record.next_release(&key, now))
+        }));
+    }
+    let key = match budget.scope {
+        Scope::Run => StateKey::RunCounts(tenant.clone(), query.run_id.clone()?),
+        _ => StateKey::Budget(tenant.clone(), budget_key(environment, &budget.id, &holder, budget.unit, budget.period)),
+    };
+    let known = match state.get(&key).as_deref() {
+        Some(Record::Budget(known)) => Some(*known),
+        Some(Record::RunCounts(counts)) => {
+            match counts.get(environment, CountedKind::Budget(budget.unit, budget.period), &budget.id) {
+                Some(Counted::Budget(_, _, known)) => Some(*known),
+                _ => None,
+            }
+        }
+        _ => None,
+    };
+    let used = known.filter(|known| known.window == budget.period.window(now)).map_or(0, |known| known.used());
+    Some((Amount::whole(used), budget.period_end(now).filter(|_| used > 0)))
+}
+
+impl CounterCharge {
+    pub(crate) fn unit(&self) -> Option<Unit> {
+        self.unit.as_deref().and_then(Unit::from_name)
+    }
+}

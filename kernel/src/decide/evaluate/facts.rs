@@ -1,0 +1,56 @@
+//! The facts that a decision reads, and whether they have changed when its call is approved or redeemed.
+
+use assent_ledger::ids::{Seq, Time};
+
+use super::judge;
+use super::judgement::ActingSubject;
+use crate::bundle::{CompiledBundle, Knowledge};
+use crate::decide::call::CallRequest;
+use crate::decide::context::Context;
+use crate::event::{END_USER_ROLE, FACTS_ROLE};
+use crate::facts::{FactView, FactsPayload};
+use crate::state::StateRead;
+use crate::state::keys::OutstandingRecord;
+
+pub(super) fn knowledge<S: StateRead>(
+    ctx: &Context<'_, S>,
+    asked: &CallRequest<'_>,
+    who: &ActingSubject<'_>,
+    bundle: &CompiledBundle,
+) -> Knowledge {
+    let view = view(ctx, asked, who.run_id);
+    // An implicit run mixes the conversations of all end users, and a step does not say whose it is.
+    let hears = !who.run.implicit || view.end_user.is_empty();
+    Knowledge::new(bundle, view, hears)
+}
+
+fn view<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>, run_id: &str) -> FactView {
+    let end_user = asked.evaluate.context.end_user().unwrap_or_default();
+    FactView::of(ctx.state, &asked.caller.tenant, (&asked.evaluate.environment, run_id), end_user, ctx.now)
+}
+
+/// Whether the decision of a call would now rely on a row that has changed since its approvers were asked.
+pub(in crate::decide) fn have_changed<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>, since: Seq) -> bool {
+    let Ok((judged, _)) = judge(ctx, asked, &mut Vec::new()) else { return false };
+    let (Some(run_id), Some(facts)) = (&judged.run_id, &judged.facts) else { return false };
+    let view = view(ctx, asked, run_id);
+    !facts.relied_on.iter().all(|read| read.is_unchanged(&view, since))
+}
+
+/// Whether a call that has not started was decided on facts that are no longer true, or no longer known.
+pub(in crate::decide) fn are_outdated(
+    state: &impl StateRead,
+    decision: Seq,
+    call: &OutstandingRecord,
+    now: Time,
+) -> bool {
+    if !call.progress.uses_facts || call.progress.suspensions > 0 {
+        return false;
+    }
+    let end_user = String::from_utf8_lossy(call.progress.payload(END_USER_ROLE).unwrap_or_default());
+    let view = || FactView::of(state, &call.tenant, (&call.environment, &call.run_id), &end_user, now);
+    call.progress.payload(FACTS_ROLE).and_then(FactsPayload::read).is_none_or(|facts| {
+        let view = (!facts.relied_on.is_empty()).then(view);
+        view.is_some_and(|view| !facts.relied_on.iter().all(|read| read.is_unchanged(&view, decision)))
+    })
+}

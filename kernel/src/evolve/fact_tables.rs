@@ -1,0 +1,149 @@
+//! Changes to the tables of a run's facts, which keep them ordered, within their limits, and honest about what they lack.
+
+use assent_ledger::ids::{Seq, Time};
+
+use crate::bundle::{Extraction, Remember};
+use crate::command::Completion;
+use crate::facts::FactView;
+use crate::limits::{FACT_BYTES_MAX, RUN_FACT_TABLES_MAX, RUNNING_FACT_CALLS_MAX};
+use crate::state::keys::FactsRecord;
+use crate::state::keys::facts::{FactRow, FactTable, RunningCall};
+
+/// The outcome of a call whose tool remembers or forgets.
+pub(super) struct CallOutcome<'a> {
+    pub(super) call: &'a str,
+    pub(super) status: Completion,
+    /// The name of the credential that reported it.
+    pub(super) reporter: &'a str,
+    pub(super) extraction: &'a Extraction<'a>,
+    /// A row of this outcome without key and value.
+    pub(super) template: FactRow,
+}
+
+/// Notes a call that will change a fact.
+pub(super) fn start(record: &mut FactsRecord, view: &FactView, fact: &str, call: RunningCall, entry: Seq) {
+    let Some(definition) = view.definitions.get(fact) else { return };
+    let is_outdated = |table: &FactTable| view.definitions.get(&table.name).is_none_or(|now| now.since != table.since);
+    record.tables.retain(|table| table.environment != view.environment || !is_outdated(table));
+    let is_it = |table: &FactTable| table.name == fact && table.environment == view.environment;
+    if !record.tables.iter().any(is_it) {
+        if record.tables.len() >= RUN_FACT_TABLES_MAX {
+            record.lacks_tables = true;
+            return;
+        }
+        let (environment, name) = (view.environment.clone(), fact.to_owned());
+        record.tables.push(FactTable { environment, name, since: definition.since, ..FactTable::default() });
+    }
+    let running: usize = record.tables.iter().map(|table| table.running.len()).sum();
+    let Some(table) = record.tables.iter_mut().find(|table| is_it(table)) else { return };
+    if running < RUNNING_FACT_CALLS_MAX {
+        return table.running.push(call);
+    }
+    lose(table, entry);
+    if call.forgets {
+        // The end of this call will go unnoticed, so no later result is known to be newer.
+        (table.rows, table.forgotten) = (Vec::new(), Seq(u64::MAX));
+    }
+}
+
+/// Applies an outcome: first what the call forgets, whatever its status, then what it remembers.
+pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutcome<'_>) {
+    let entry = outcome.template.entry;
+    for table in record.tables.iter_mut().filter(|table| table.environment == view.environment) {
+        // A call with an unknown outcome can still turn out to have succeeded.
+        let is_over = |call: &mut RunningCall| {
+            call.call == outcome.call && (call.forgets || outcome.status != Completion::Unknown)
+        };
+        let ended: Vec<RunningCall> = table.running.extract_if(.., is_over).collect();
+        let is_stale = ended.first().is_some_and(|call| table.forgotten > call.decision);
+        for call in ended.iter().filter(|call| call.forgets) {
+            if table.rows.extract_if(.., |row| call.key.as_ref().is_none_or(|key| *key == row.key)).count() > 0 {
+                table.changed = entry;
+            }
+            table.forgotten = table.forgotten.max(entry);
+        }
+        let remembering: Vec<&RunningCall> = ended.iter().filter(|call| !call.forgets).collect();
+        let name = table.name.clone();
+        for clause in outcome.extraction.remembering(&name).filter(|_| !remembering.is_empty()) {
+            remember(table, view, outcome, (clause, &remembering), is_stale);
+        }
+    }
+    evict(record, entry);
+}
+
+fn remember(
+    table: &mut FactTable,
+    view: &FactView,
+    outcome: &CallOutcome<'_>,
+    (clause, calls): (&Remember, &[&RunningCall]),
+    is_stale: bool,
+) {
+    let rows = match outcome.status {
+        _ if !clause.trusts(outcome.reporter) => None,
+        Completion::Failure => return,
+        Completion::Success => outcome.extraction.rows(clause),
+        _ => None,
+    };
+    let rows: Vec<_> = match rows {
+        Some(rows) => rows.into_iter().map(|(key, value)| (key, Some(value).filter(|_| !is_stale))).collect(),
+        None => {
+            if calls.iter().any(|call| call.key.is_none()) {
+                lose(table, outcome.template.entry);
+            }
+            calls.iter().filter_map(|call| Some((call.key.clone()?, None))).collect()
+        }
+    };
+    let until = clause.max_age.map_or(Time::MAX, |age| Time(outcome.template.time.0.saturating_add(age)));
+    let decision = calls.first().map_or(outcome.template.decision, |call| call.decision);
+    // If a row is missing, it may have been the first.
+    let is_first_known = !table.is_incomplete && view.has_all_rows(&table.name);
+    for (key, value) in rows {
+        let mut row = FactRow { key, value, decision, until, ..outcome.template.clone() };
+        let place = table.rows.binary_search_by(|known| (&known.key, &known.end_user).cmp(&(&row.key, &row.end_user)));
+        match place.ok().and_then(|index| table.rows.get_mut(index)) {
+            Some(known) if known.value == row.value => *known = FactRow { changed: known.changed, ..row },
+            Some(known) if clause.keeps_first || known.decision > decision => {}
+            Some(known) => (table.changed, *known) = (row.entry, row),
+            None => {
+                row.value = row.value.filter(|_| is_first_known || !clause.keeps_first);
+                table.changed = row.entry;
+                table.rows.insert(place.unwrap_or_else(|index| index), row);
+            }
+        }
+    }
+}
+
+/// Keeps the record within its limit by removing the oldest rows of the largest table, so that a new look-up always has space.
+fn evict(record: &mut FactsRecord, entry: Seq) {
+    let bytes = |table: &FactTable| table.rows.iter().map(FactRow::bytes).sum::<usize>();
+    let mut excess = record.tables.iter().map(bytes).sum::<usize>().saturating_sub(FACT_BYTES_MAX);
+    while excess > 0 {
+        let Some(table) = record.tables.iter_mut().max_by_key(|table| bytes(table)) else { return };
+        table.rows.sort_by_key(|row| core::cmp::Reverse(row.entry));
+        while let Some(oldest) = table.rows.pop_if(|_| excess > 0) {
+            excess = excess.saturating_sub(oldest.bytes());
+        }
+        table.rows.sort_by(|a, b| (&a.key, &a.end_user).cmp(&(&b.key, &b.end_user)));
+        lose(table, entry);
+    }
+}
+
+/// Removes content by the entry that it came from and its time, which a running call does not have.
+pub(super) fn remove(record: &mut FactsRecord, entry: Seq, is_gone: impl Fn(Seq, Option<Time>) -> bool) {
+    for table in &mut record.tables {
+        let has_gone_source =
+            |row: &mut FactRow| is_gone(row.decision, Some(row.time)) || is_gone(row.entry, Some(row.time));
+        let rows = table.rows.extract_if(.., has_gone_source).count();
+        let calls = table.running.extract_if(.., |call| !call.forgets && is_gone(call.decision, None)).count();
+        table.running.iter_mut().filter(|call| is_gone(call.decision, None)).for_each(|call| call.key = None);
+        if rows + calls > 0 {
+            lose(table, entry);
+        }
+    }
+    let messages = record.messages.extract_if(.., |message| is_gone(message.entry, Some(message.time))).count();
+    record.lacks_messages |= messages > 0;
+}
+
+const fn lose(table: &mut FactTable, entry: Seq) {
+    (table.is_incomplete, table.changed) = (true, entry);
+}

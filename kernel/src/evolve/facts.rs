@@ -1,0 +1,205 @@
+//! How a run's facts change: with the start and the outcome of its calls, the user's input, a new bundle, an erasure and time.
+//!
+//! Whatever cannot be stored or read marks its table as incomplete. An outcome is never refused for the sake of a fact.
+
+use std::sync::Arc;
+
+use assent_ledger::ids::{Seq, TenantId, Time};
+
+use super::entry::EntryFacts;
+use super::{derived, fact_tables, scoped};
+use crate::bundle::{CompiledBundle, Extraction, ResultUsage};
+use crate::command::Completion;
+use crate::decide::{active_bundle, progress};
+use crate::event::{
+    BundleActivated, END_USER_ROLE, Event, INPUT_ROLE, OUTPUT_REDACTED_ROLE, OUTPUT_ROLE, REPLACEMENT_ROLE, RunStep,
+    STEP_ROLE, ToolResponse,
+};
+use crate::facts::FactView;
+use crate::limits::{FACT_LIFE_MICROS, NAME_BYTES_MAX, USER_INPUT_BYTES_MAX};
+use crate::state::keys::facts::{FactDefinition, FactRow, ITEM_BYTES, RunningCall, UserMessage};
+use crate::state::keys::{FactDefinitionsRecord, FactsRecord, OutstandingRecord};
+use crate::state::{Record, StateKey, StateWrite};
+use crate::value::{Value, parse};
+
+/// Notes since when each fact of a new bundle is collected. A fact whose clauses are unchanged continues.
+pub(super) fn bundle_activated(
+    state: &mut impl StateWrite,
+    at: &EntryFacts,
+    tenant: &TenantId,
+    body: &BundleActivated,
+) {
+    let before = FactDefinitionsRecord::of(state, tenant, &body.environment).facts;
+    let bundle = state.bundle(&body.bundle);
+    let defined = bundle.iter().flat_map(|bundle| bundle.fact_definitions()).map(|(name, digest, has_keys)| {
+        let known = before.get(name).filter(|known| known.digest == digest).copied();
+        (name.to_owned(), known.unwrap_or(FactDefinition { digest, has_keys, since: at.seq, time: at.time }))
+    });
+    let record = FactDefinitionsRecord { facts: defined.collect() };
+    let key = StateKey::FactDefinitions(tenant.clone(), body.environment.clone());
+    if !record.facts.is_empty() {
+        state.put(key, Record::FactDefinitions(record));
+    } else if !before.is_empty() {
+        state.delete(key);
+    }
+}
+
+/// A call is redeemed for the first time. Until its outcome is known, the rows that it may change are unknown.
+pub(super) fn started(state: &mut impl StateWrite, at: &EntryFacts, decision: Seq, call: &OutstandingRecord) {
+    let Some(bundle) = bundle_of(state, call) else { return };
+    let Some(extraction) = extraction(&bundle, call, None).filter(Extraction::has_clauses) else { return };
+    let view = view_of(state, call, at.time);
+    change(state, &call.tenant, &call.run_id, at.time, |record| {
+        for (fact, key, forgets) in extraction.targets() {
+            let running = RunningCall { call: call.call_id().to_owned(), decision, key, forgets };
+            fact_tables::start(record, &view, fact, running, at.seq);
+        }
+    });
+}
+
+/// A call has an outcome; without `response`, it was suspended and never resumed. Returns the usage that its tool reads from the result.
+pub(super) fn ended(
+    state: &mut impl StateWrite,
+    call: &OutstandingRecord,
+    response: Option<(&Event, &ToolResponse)>,
+) -> ResultUsage {
+    let Some(bundle) = bundle_of(state, call) else { return ResultUsage::default() };
+    let reporter = response.map_or("", |(_, body)| &body.redeemer);
+    // An agent can report the outcome of a call that a gateway runs for it.
+    let has_run = !call.progress.has_named_executor || call.redeemed.as_ref().is_some_and(|by| by.redeemer == reporter);
+    let status = match response.map(|(_, body)| body.status) {
+        Some(status) if status != Completion::Success || (has_run && !call.progress.is_erased) => status,
+        _ => Completion::NotObserved,
+    };
+    // The agent has seen only the redacted form.
+    let output = response.and_then(|(event, _)| event.payload(OUTPUT_REDACTED_ROLE).or(event.payload(OUTPUT_ROLE)));
+    let extraction = extraction(&bundle, call, output.filter(|_| status == Completion::Success));
+    let Some(extraction) = extraction else { return ResultUsage::default() };
+    if extraction.has_clauses() {
+        let ledger = progress(state);
+        let (entry, now) = (Seq(ledger.size.0.saturating_sub(1)), ledger.time);
+        let view = view_of(state, call, now);
+        let template = FactRow {
+            key: String::new(),
+            end_user: view.end_user.clone(),
+            value: None,
+            decision: entry,
+            entry,
+            changed: entry,
+            time: now,
+            until: Time::MAX,
+        };
+        let outcome =
+            fact_tables::CallOutcome { call: call.call_id(), status, reporter, extraction: &extraction, template };
+        change(state, &call.tenant, &call.run_id, now, |record| fact_tables::end(record, &view, &outcome));
+    }
+    extraction.usage()
+}
+
+/// Keeps the user's words. The input of a run that another run has opened is that agent's prompt, and not the user's.
+pub(super) fn user_input(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &RunStep) {
+    let Some(run_id) = &event.run_id else { return };
+    let run = state.named(StateKey::Run, &event.tenant, &[run_id]);
+    if !matches!(run.as_deref(), Some(Record::Run(run)) if run.generation == 0) {
+        return;
+    }
+    let content = event.payloads.iter().find(|payload| payload.role == STEP_ROLE);
+    let text = content.filter(|content| content.bytes.len() + ITEM_BYTES <= USER_INPUT_BYTES_MAX).and_then(|content| {
+        match content.content_type.contains("json").then(|| parse(&content.bytes)) {
+            Some(Ok(Value::String(text))) => Some(text),
+            _ => String::from_utf8(content.bytes.clone()).ok(),
+        }
+    });
+    let credential = event
+        .actor
+        .as_deref()
+        .filter(|actor| *actor != body.subject)
+        .and_then(|actor| actor.strip_prefix("credential:"));
+    let credential = credential.filter(|name| name.len() <= NAME_BYTES_MAX).map(str::to_owned);
+    change(state, &event.tenant, run_id, at.time, |record| {
+        record.lacks_messages |= text.is_none();
+        record.messages.extend(text.map(|text| UserMessage { entry: at.seq, time: at.time, credential, text }));
+        let mut bytes: usize = record.messages.iter().map(|message| ITEM_BYTES + message.text.len()).sum();
+        while bytes > USER_INPUT_BYTES_MAX {
+            bytes -= ITEM_BYTES + record.messages.remove(0).text.len();
+            record.lacks_messages = true;
+        }
+    });
+}
+
+/// A run's facts end with it.
+pub(super) fn run_closed(state: &mut impl StateWrite, tenant: &TenantId, run_id: &str) {
+    let key = StateKey::Facts(tenant.clone(), run_id.to_owned());
+    if state.get(&key).is_some() {
+        derived::set(state, &key, None);
+    }
+}
+
+/// Removes what came from an entry.
+pub(super) fn erase(state: &mut impl StateWrite, key: &StateKey, entry: Seq) {
+    let Some(mut record) = stored(state, key) else { return };
+    fact_tables::remove(&mut record, next_entry(state), |source, _| source == entry);
+    derived::set(state, key, Some(Record::Facts(record)));
+}
+
+/// Removes old content, which keeps its payloads from expiring, and returns whether newer content remains.
+pub(super) fn expire(state: &mut impl StateWrite, key: &StateKey, now: Time) -> bool {
+    let Some(known) = stored(state, key) else { return false };
+    let mut record = known.clone();
+    record.watched_until = record.watched_until.filter(|until| *until > now);
+    let remains = record.watched_until.is_some();
+    let is_old = |time: Time| time.0.saturating_add(FACT_LIFE_MICROS) <= now.0;
+    fact_tables::remove(&mut record, next_entry(state), |_, time| time.map_or(!remains, is_old));
+    if record != known {
+        derived::set(state, key, Some(Record::Facts(record)));
+    }
+    remains
+}
+
+fn next_entry(state: &impl StateWrite) -> Seq {
+    Seq(progress(state).size.0)
+}
+
+fn bundle_of(state: &impl StateWrite, call: &OutstandingRecord) -> Option<Arc<CompiledBundle>> {
+    call.progress.uses_facts.then(|| active_bundle(state, &call.tenant, &call.environment))?
+}
+
+fn extraction<'b>(
+    bundle: &'b CompiledBundle,
+    call: &OutstandingRecord,
+    output: Option<&'b [u8]>,
+) -> Option<Extraction<'b>> {
+    let inputs = call.progress.payload(REPLACEMENT_ROLE).or(call.progress.payload(INPUT_ROLE));
+    Some(Extraction::new(bundle.tool(&call.tool)?, inputs, output))
+}
+
+fn view_of(state: &impl StateWrite, call: &OutstandingRecord, now: Time) -> FactView {
+    let end_user = String::from_utf8_lossy(call.progress.payload(END_USER_ROLE).unwrap_or_default());
+    FactView::of(state, &call.tenant, (&call.environment, &call.run_id), &end_user, now)
+}
+
+fn stored(state: &impl StateWrite, key: &StateKey) -> Option<FactsRecord> {
+    match state.get(key).as_deref() {
+        Some(Record::Facts(known)) => Some(known.clone()),
+        _ => None,
+    }
+}
+
+fn change(
+    state: &mut impl StateWrite,
+    tenant: &TenantId,
+    run_id: &str,
+    now: Time,
+    change: impl FnOnce(&mut FactsRecord),
+) {
+    if !scoped::is_open(state, tenant, run_id) {
+        return;
+    }
+    let key = StateKey::Facts(tenant.clone(), run_id.to_owned());
+    let mut record = stored(state, &key).unwrap_or_default();
+    change(&mut record);
+    if record.watched_until.replace(Time(now.0.saturating_add(FACT_LIFE_MICROS))).is_none() {
+        scoped::watch(state, now, key.clone());
+    }
+    derived::set(state, &key, Some(Record::Facts(record)));
+}

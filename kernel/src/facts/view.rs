@@ -1,0 +1,128 @@
+//! A run's facts as one call sees them: those of its environment and end user, with what is unknown told apart from what is absent.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use assent_ledger::ids::{Seq, TenantId, Time};
+
+use crate::state::keys::facts::{FactDefinition, FactRow, FactTable, UserMessage};
+use crate::state::keys::{FactDefinitionsRecord, FactsRecord};
+use crate::state::{Record, StateKey, StateRead};
+use crate::value::Value;
+
+/// The facts that a call can read. The default defines none, so that everything is unknown.
+#[derive(Debug, Default)]
+pub(crate) struct FactView {
+    pub(crate) definitions: BTreeMap<String, FactDefinition>,
+    pub(crate) record: Option<Arc<Record>>,
+    pub(crate) environment: String,
+    /// Empty if the call has none.
+    pub(crate) end_user: String,
+    /// When the run was opened.
+    pub(crate) opened: Time,
+    pub(crate) now: Time,
+}
+
+/// What is known about one key.
+#[derive(Clone, Copy)]
+pub(crate) enum Lookup<'a> {
+    Known(&'a FactRow, &'a Value),
+    /// No call of the run has produced it, or a later one has forgotten it.
+    Absent,
+    Unknown,
+}
+
+impl FactView {
+    /// The view of a call in a run. A run that is not stored yet opens now.
+    pub(crate) fn of(
+        state: &impl StateRead,
+        tenant: &TenantId,
+        (environment, run_id): (&str, &str),
+        end_user: &str,
+        now: Time,
+    ) -> FactView {
+        let opened = match state.named(StateKey::Run, tenant, &[run_id]).as_deref() {
+            Some(Record::Run(run)) => run.opened,
+            _ => now,
+        };
+        FactView {
+            definitions: FactDefinitionsRecord::of(state, tenant, environment).facts,
+            record: state.named(StateKey::Facts, tenant, &[run_id]),
+            environment: environment.to_owned(),
+            end_user: end_user.to_owned(),
+            opened,
+            now,
+        }
+    }
+
+    fn stored(&self) -> Option<&FactsRecord> {
+        match self.record.as_deref() {
+            Some(Record::Facts(known)) => Some(known),
+            _ => None,
+        }
+    }
+
+    /// A fact's table, unless it is empty or was filled under another definition.
+    fn table(&self, name: &str) -> Option<&FactTable> {
+        let since = self.definitions.get(name)?.since;
+        let is_it = |table: &&FactTable| table.name == name && table.environment == self.environment;
+        self.stored()?.tables.iter().find(is_it).filter(|table| table.since == since)
+    }
+
+    /// Whether the table has a row for every result of the run that has arrived.
+    pub(crate) fn has_all_rows(&self, name: &str) -> bool {
+        self.definitions.get(name).is_some_and(|definition| definition.time <= self.opened)
+            && !self.stored().is_some_and(|record| record.lacks_tables)
+            && !self.table(name).is_some_and(|table| table.is_incomplete)
+    }
+
+    pub(crate) fn has_keys(&self, name: &str) -> bool {
+        self.definitions.get(name).is_none_or(|definition| definition.has_keys)
+    }
+
+    pub(crate) fn lookup(&self, name: &str, key: &str) -> Lookup<'_> {
+        let (rows, running) = self.table(name).map_or((&[][..], &[][..]), |table| (&*table.rows, &*table.running));
+        let mut running = running.iter().filter(|call| call.key.as_deref().is_none_or(|changed| changed == key));
+        let rows = rows.get(rows.partition_point(|row| row.key.as_str() < key)..).unwrap_or_default();
+        let mut rows = rows.iter().take_while(|row| row.key == key);
+        if let Some(row) = rows.clone().find(|row| row.end_user == self.end_user) {
+            let value = row.value.as_ref().filter(|_| row.until > self.now && !running.any(|call| call.forgets));
+            return value.map_or(Lookup::Unknown, |value| Lookup::Known(row, value.get()));
+        }
+        // Another end user's row is neither shown nor denied, or claiming a new end user would reset "once only".
+        let is_foreign = self.has_keys(name) && rows.next().is_some();
+        if is_foreign || running.next().is_some() || !self.has_all_rows(name) {
+            Lookup::Unknown
+        } else {
+            Lookup::Absent
+        }
+    }
+
+    /// The known rows in the order of their keys, and whether there can be no others.
+    pub(crate) fn rows(&self, name: &str) -> (Vec<(&FactRow, &Value)>, bool) {
+        let Some(table) = self.table(name) else { return (Vec::new(), self.has_all_rows(name)) };
+        let own = table.rows.iter().filter(|row| row.end_user == self.end_user);
+        let known = own.filter_map(|row| match self.lookup(name, &row.key) {
+            Lookup::Known(row, value) => Some((row, value)),
+            _ => None,
+        });
+        let known: Vec<_> = known.collect();
+        let is_whole = table.running.is_empty() && known.len() == table.rows.len() && self.has_all_rows(name);
+        (known, is_whole)
+    }
+
+    /// How many rows and running calls a pass over a table visits.
+    pub(crate) fn size(&self, name: &str) -> usize {
+        self.table(name).map_or(0, |table| table.rows.len() * (1 + table.running.len() / 16))
+    }
+
+    /// Whether any row of a table has changed after an entry.
+    pub(crate) fn has_changed(&self, name: &str, after: Seq) -> bool {
+        self.table(name).is_some_and(|table| table.changed > after)
+    }
+
+    /// The user's messages, and whether they are all.
+    pub(crate) fn messages(&self) -> (&[UserMessage], bool) {
+        self.stored().map_or((&[], true), |record| (&record.messages, !record.lacks_messages))
+    }
+}
