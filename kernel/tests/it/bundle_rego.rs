@@ -5,11 +5,11 @@ use assent_kernel::bundle::rego::{RegoError, RegoInput, RegoPolicy, RegoRun, Reg
 use assent_kernel::value::{self, Object, Value};
 use assent_kernel::verdict::Verdict;
 
-fn object(json: &str) -> Object {
+pub fn object(json: &str) -> Object {
     value::parse_object(json.as_bytes()).unwrap()
 }
 
-fn input<'a>(args: &'a Object, taint: &'a [&'a str]) -> RegoInput<'a> {
+pub fn input<'a>(args: &'a Object, taint: &'a [&'a str]) -> RegoInput<'a> {
     RegoInput {
         tool: RegoTool {
             name: "send_email",
@@ -35,7 +35,7 @@ fn vote_on(source: &str, args: &str) -> RegoVote {
     policy.eval(&input(&object(args), &[]), BUDGET_DEFAULT)
 }
 
-fn decides(body: &str) -> RegoVote {
+pub fn decides(body: &str) -> RegoVote {
     vote_on(&format!("package assent\n{body}"), "{}")
 }
 
@@ -354,7 +354,7 @@ fn what_a_vote_costs_is_written_down() {
         (
             "decision if not regex.match(`^(a+)+$`, input.args.text)",
             format!("{{\"text\": \"{}b\"}}", "a".repeat(30_000)),
-            (2_149, 2_149),
+            (1_211, 1_211),
         ),
         ("decision if regex.match(concat(\"\", [`^`, `a`]), `a`)", "{}".to_owned(), (1_038, 1_038)),
         (loops, "{}".to_owned(), (8_837, 13_400)),

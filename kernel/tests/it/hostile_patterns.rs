@@ -10,7 +10,7 @@ use assent_kernel::verdict::Verdict;
 const HOSTILE: [(&str, &str); 3] = [
     ("[ab]*a[ab]{900}[c-z]", "ab"),
     ("(?:[ab]?){500}[ab]{500}[c-z]", "ab"),
-    ("(?:(?:ab?){0,40}.{0,20}){9}[c-z]", "abaab"),
+    ("(?:(?:ab?){1,40}.{20}){9}[c-z]", "abaab"),
 ];
 
 /// A text of `bytes` that repeats the unit.

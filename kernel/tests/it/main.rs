@@ -99,6 +99,7 @@ mod rego_costs;
 mod rego_depth;
 mod rego_detail;
 mod rego_rate;
+mod rego_shapes;
 mod release;
 mod replacement;
 mod replay;

@@ -49,7 +49,7 @@ fn results_are_read_as_declared_and_explained() {
         (both, "r := {\"ok\": true}\ndefault deny := false", "REGO_ALLOWED", "r.why is undefined"),
         (both, "r := {\"ok\": true}\ndeny := [1]", "REGO_DENIED", "[1]"),
         ("", "decision := \"allow\"", "POLICY_ERROR", "its type is string"),
-        ("", "decision := {\"decision\": \"allow\", \"reason\": \"\"}", "POLICY_ERROR", "did you mean `reasons`?"),
+        ("", "decision := {\"decision\": \"allow\", \"reasns\": []}", "POLICY_ERROR", "did you mean `reasons`?"),
         ("", "decision := {\"allow\": true}", "POLICY_ERROR", "`rego.result`"),
         (
             "input: {n: input.tool.name, l: [input.args.s, 1], k: {const: v}, gone: input.args.z}",
@@ -389,7 +389,7 @@ fn obstacles_and_dead_rules_are_named() {
         ("", "decision { true }", "opa fmt --v0-v1 --write p.rego"),
         (ALLOW, "allow if true with input as {}", "`with`"),
         (ALLOW, "alow := true", "did you mean `data.assent.alow`?"),
-        ("result: {reason: data.assent.r}", "r := 1", "needs the key `allow` or `deny`"),
+        ("result: {reason: data.assent.r}", "r := 1", "needs a rule in `allow`, `deny` or `escalate`"),
         ("input: {a: input.tool.nam}", "decision := true", "did you mean `input.tool.name`?"),
         ("input: {a: tool.name}", "decision := true", "not a reference"),
         ("", "decision if not input.tool_name", "did you mean `input.tool.name`?"),

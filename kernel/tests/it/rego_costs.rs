@@ -47,13 +47,13 @@ const COSTS: [(&str, u64); 47] = [
     ("decision if count([x | some x in input.args.list]) == 200", 2_359),
     ("decision if count({x | some x in input.args.list}) == 200", 2_359),
     ("decision if count({k: v | some k, v in input.args.object}) == 200", 2_861),
-    ("decision if count([input.args.text | some x in input.args.list; x < 3]) == 3", 3_143),
+    ("decision if count([input.args.text | some x in input.args.list; x < 3]) == 3", 3_002),
     ("decision if 199 in input.args.list", 803),
-    ("decision if \"k1\" in {\"a\", \"k1\", input.args.text}", 844),
+    ("decision if \"k1\" in {\"a\", \"k1\", input.args.text}", 797),
     ("decision if input.args.object[input.args.key] == 1\ndefault decision := false", 780),
     ("decision if input.args.object[concat(\"\", [\"k\", \"7\"])] == 7", 783),
-    ("decision if [input.args.list, input.args.text] != {\"a\": input.args.object}", 972),
-    ("decision if {\"a\": input.args.object, input.args.text: input.args.list} != 1", 921),
+    ("decision if [input.args.list, input.args.text] != {\"a\": input.args.object}", 925),
+    ("decision if {\"a\": input.args.object, input.args.text: input.args.list} != 1", 874),
     ("decision if {input.args.list, input.args.object} != set()", 857),
     ("decision if every x in input.args.list { x >= 0 }", 2_775),
     ("decision if count(input.args.text) == 4000", 1_030),
@@ -69,20 +69,20 @@ const COSTS: [(&str, u64); 47] = [
     ("decision if count([x | some x in {y | some y in input.args.list}]) == 200", 4_127),
     (
         "decision if count([1 | some x in input.args.list; x < 20; k := {\"k\": input.args.text, \"n\": x}; k.n == x]) == 20",
-        3_717,
+        2_777,
     ),
-    ("decision if count([1 | some x in input.args.list; x < 20; k := [x, input.args.text]; k[0] == x]) == 20", 3_757),
+    ("decision if count([1 | some x in input.args.list; x < 20; k := [x, input.args.text]; k[0] == x]) == 20", 2_817),
     ("decision if x\nx contains y if some y in input.args.list", 2_261),
     ("decision if count(x) == 200\nx[k] := v if some k, v in input.args.object", 2_868),
-    ("decision if regex.match(`k`, input.args.text)\ndefault decision := false", 1_028),
+    ("decision if regex.match(`k`, input.args.text)\ndefault decision := false", 903),
     // The rest of a unit is kept for the next pattern.
     (
         "decision if {\n\tregex.match(`^x`, \"xyzxyzxyzxyzxyz\")\n\tregex.match(`^x.`, \"xyzxyzxyzxyzxyz\")\n\tregex.match(`^xy`, \"xyzxyzxyzxyzxyz\")\n}",
-        788,
+        787,
     ),
-    ("decision if count([1 | some x in input.args.list; x < 20; regex.match(`^x`, \"xyzxyzx\")]) == 20", 2_765),
+    ("decision if count([1 | some x in input.args.list; x < 20; regex.match(`^x`, \"xyzxyzx\")]) == 20", 2_762),
     // A text that no call has as its pattern, but by way of a list, a variable or another text, is compiled when it is met.
-    ("decision if {\n\tsome p in [\"^x\", \"^y\"]\n\tregex.match(p, input.args.text)\n}", 2_801),
+    ("decision if {\n\tsome p in [\"^x\", \"^y\"]\n\tregex.match(p, input.args.text)\n}", 2_816),
     ("decision if {\n\tx := \"^x\"\n\tregex.match(concat(\"\", [x, \"\"]), \"xy\")\n}", 1_784),
     ("decision if {\n\tx := \"^x\"\n\tregex.match(x, \"xy\")\n}", 1_777),
     // The result is read once more.
@@ -96,30 +96,32 @@ const COSTS: [(&str, u64); 47] = [
         982,
     ),
     // A key by itself.
-    ("decision if {\n\to := {\"a\": input.args.text}\n\tk := input.args.text\n\tnot o[k]\n}", 908),
+    ("decision if {\n\to := {\"a\": input.args.text}\n\tk := input.args.text\n\tnot o[k]\n}", 861),
     (
         "decision if count([1 | some x in input.args.list; x < 3; k := [input.args.text, x]; object.get(input.args.object, k, 7) == 7]) == 3",
-        3_785,
+        3_083,
     ),
     ("decision if input.args.list[input.args.list[7]] == 7", 781),
     (
         "decision if {\n\to := object.union(input.args.object, {})\n\tk := concat(\"\", [input.args.text, input.args.text])\n\tnot o[k]\n}",
-        1_742,
+        1_273,
     ),
     (
         "decision if count([1 | some x in [input.args.text, input.args.list, 1.5, null, true, \"short\", 18446744073709551615, -5]]) == 8",
-        951,
+        904,
     ),
 ];
 
 #[test]
 fn every_kind_of_instruction_has_its_price() {
     let args = arguments();
+    let mut changed = Vec::new();
     for (body, wanted) in COSTS {
         let policy = RegoPolicy::compile(&[("p.rego", &format!("package assent\n{body}"))], None)
             .unwrap_or_else(|errors| panic!("{body}: {errors:?}"));
         let (vote, counted) = policy.eval_counted(&input(&args), BUDGET_DEFAULT);
         assert!(!matches!(vote, RegoVote::BudgetExhausted | RegoVote::Error), "{body}: {vote:?}");
-        assert_eq!(counted, wanted, "{body}");
+        changed.extend((counted != wanted).then_some((body, wanted, counted)));
     }
+    assert_eq!(changed, []);
 }

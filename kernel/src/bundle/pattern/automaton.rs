@@ -9,7 +9,7 @@ use regex_automata::nfa::thompson::NFA;
 
 use super::packed::{Dense, PackedTable};
 use super::syntax::{self, PatternError, PatternSize};
-use super::walk;
+use super::{lazy, walk};
 use crate::bundle::limits::PATTERN_INPUT_BYTES_MAX;
 use crate::bundle::work::Work;
 
@@ -47,6 +47,15 @@ enum Form {
     Packed(Box<PackedTable>),
     /// Several places at once.
     Places(NFA),
+}
+
+/// The prices of a search. They do not affect its result.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::bundle) enum Pricing {
+    /// Before kernel version 13: one unit per byte with a table, and otherwise each byte pays for its NFA states.
+    Original,
+    /// One unit for this many bytes with a table, or with the known transitions of a [lazy] DFA.
+    Lazy { bytes_per_unit: usize },
 }
 
 impl fmt::Debug for Pattern {
@@ -103,20 +112,30 @@ impl Pattern {
         if text.len() > PATTERN_INPUT_BYTES_MAX {
             return None;
         }
-        self.finds_paying(text, |units| work.spend_pattern(units))
+        let pricing = if work.is_strict { Pricing::Lazy { bytes_per_unit: 1 } } else { Pricing::Original };
+        self.finds_paying(text, pricing, |units| work.spend_pattern(units))
     }
 
     /// The same for any length of text; `pay` takes the units from the caller's budget.
-    pub(in crate::bundle) fn finds_paying(&self, text: &str, mut pay: impl FnMut(usize) -> bool) -> Option<bool> {
+    pub(in crate::bundle) fn finds_paying(
+        &self,
+        text: &str,
+        pricing: Pricing,
+        mut pay: impl FnMut(usize) -> bool,
+    ) -> Option<bool> {
         /// What looking for a pattern costs besides the text's bytes.
         const OVERHEAD_UNITS: usize = 16;
-        let table_units = text.len().saturating_add(OVERHEAD_UNITS);
+        let bytes_per_unit = if let Pricing::Lazy { bytes_per_unit } = pricing { bytes_per_unit } else { 1 };
+        let table_units = text.len().div_ceil(bytes_per_unit).saturating_add(OVERHEAD_UNITS);
         match &self.0.form {
             Form::Table(table) => pay(table_units).then(|| search(table, text))?,
             Form::Packed(table) => pay(table_units).then(|| table.finds(text))?,
             Form::Places(nfa) => {
                 if !pay(OVERHEAD_UNITS) {
                     return None;
+                }
+                if pricing != Pricing::Original && text.len() >= lazy::TEXT_BYTES_MIN {
+                    return lazy::finds(nfa, text.as_bytes(), bytes_per_unit, &mut pay).ok();
                 }
                 walk::finds(nfa, text.as_bytes(), &mut pay).ok()
             }

@@ -5,6 +5,7 @@
 
 mod automaton;
 mod boundary_lint;
+mod lazy;
 mod lint;
 mod packed;
 mod path_lint;
@@ -26,7 +27,7 @@ use super::limits::{PATTERN_BYTES_MAX, PATTERN_TABLE_BYTES_MAX, PATTERNS_MAX};
 use super::meaning::Meaning;
 use super::source::Node;
 
-pub(super) use automaton::Pattern;
+pub(super) use automaton::{Pattern, Pricing};
 pub(super) use boundary_lint::lint_boundaries;
 pub(super) use lint::{is_url_argument, leaves_host_open};
 pub(super) use path_lint::escapable_path;

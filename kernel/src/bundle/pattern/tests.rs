@@ -2,7 +2,7 @@
 
 use proptest::prelude::*;
 
-use super::automaton::{Pattern, search, table};
+use super::automaton::{Pattern, Pricing, search, table};
 use super::packed::PackedTable;
 use super::{PatternError, PatternSize, Patterns, SharedPatterns, syntax, walk};
 use crate::bundle::limits::{PATTERN_ONCE_BYTES_MAX, PATTERN_TABLE_BYTES_MAX};
@@ -19,13 +19,13 @@ fn by_places(source: &str) -> Pattern {
 }
 
 fn finds(pattern: &Pattern, text: &str) -> bool {
-    pattern.finds_paying(text, |_| true).unwrap()
+    pattern.finds_paying(text, Pricing::Original, |_| true).unwrap()
 }
 
 /// Units that looking takes.
 fn cost(pattern: &Pattern, text: &str) -> usize {
     let mut units = 0;
-    pattern.finds_paying(text, |more| {
+    pattern.finds_paying(text, Pricing::Original, |more| {
         units += more;
         true
     });
@@ -140,7 +140,7 @@ fn a_table_pays_for_bytes_and_places_for_places() {
     assert!(cost(&many, &text) > text.len() * 400, "{}", cost(&many, &text));
     // What cannot be paid for ends there, and says nothing about a match.
     let mut left = 1_000usize;
-    let found = many.finds_paying(&text, |units| {
+    let found = many.finds_paying(&text, Pricing::Original, |units| {
         let paid = left.checked_sub(units);
         left = paid.unwrap_or_default();
         paid.is_some()

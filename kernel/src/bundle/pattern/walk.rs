@@ -35,10 +35,7 @@ pub(super) fn finds_caching(
     capacity: usize,
     pay: &mut impl FnMut(usize) -> bool,
 ) -> Result<bool, Unpaid> {
-    let count = nfa.states().len();
-    spend(pay, count / PLACES_PER_UNIT)?;
-    let targets = vec![nfa.start_unanchored()];
-    let mut walk = Walk { nfa, text, at: 0, targets, is_entered: vec![false; count], entered: Vec::new() };
+    let mut walk = Walk::new(nfa, text, pay)?;
     if capacity > 0
         && let Some(found) = walk.run_cached(capacity, pay)?
     {
@@ -52,13 +49,13 @@ pub(super) fn finds_caching(
     }
 }
 
-fn spend(pay: &mut impl FnMut(usize) -> bool, units: usize) -> Result<(), Unpaid> {
+pub(super) fn spend(pay: &mut impl FnMut(usize) -> bool, units: usize) -> Result<(), Unpaid> {
     if pay(units) { Ok(()) } else { Err(Unpaid) }
 }
 
 /// The places that are reachable from some targets without reading a byte.
 #[derive(Default)]
-struct Closure {
+pub(super) struct Closure {
     /// Those from which a byte leads on.
     places: Vec<StateID>,
     /// The assertions on the way, such as `\b`, with their results. The closure is the same wherever these are.
@@ -74,7 +71,7 @@ struct CacheEntry {
     closures: Vec<(Closure, [Cell<Option<u8>>; 256])>,
 }
 
-struct Walk<'a> {
+pub(super) struct Walk<'a> {
     nfa: &'a NFA,
     text: &'a [u8],
     /// The offset of the next byte.
@@ -86,7 +83,37 @@ struct Walk<'a> {
     entered: Vec<StateID>,
 }
 
-impl Walk<'_> {
+impl<'a> Walk<'a> {
+    /// A walk at the start of the text.
+    pub(super) fn new(nfa: &'a NFA, text: &'a [u8], pay: &mut impl FnMut(usize) -> bool) -> Result<Walk<'a>, Unpaid> {
+        let count = nfa.states().len();
+        spend(pay, count / PLACES_PER_UNIT)?;
+        let targets = vec![nfa.start_unanchored()];
+        Ok(Walk { nfa, text, at: 0, targets, is_entered: vec![false; count], entered: Vec::new() })
+    }
+
+    /// Overwrites `closure` with that of `targets` at an offset, pays for it, and returns whether it contains a match.
+    pub(super) fn matches_at(
+        &mut self,
+        at: usize,
+        targets: &[StateID],
+        closure: &mut Closure,
+        pay: &mut impl FnMut(usize) -> bool,
+    ) -> Result<bool, Unpaid> {
+        self.at = at;
+        targets.clone_into(&mut self.targets);
+        self.enter(closure);
+        spend(pay, closure.units).map(|()| closure.is_match)
+    }
+
+    /// The sorted set of targets to which a byte leads.
+    pub(super) fn targets_after(&mut self, closure: &Closure, byte: u8) -> Vec<StateID> {
+        self.leave(closure, byte);
+        self.targets.sort_unstable();
+        self.targets.dedup();
+        self.targets.clone()
+    }
+
     /// Runs to the result, or until the cache is full, from where the walk can continue.
     fn run_cached(&mut self, mut capacity: usize, pay: &mut impl FnMut(usize) -> bool) -> Result<Option<bool>, Unpaid> {
         let (mut cache, mut index) = (Vec::new(), 0);

@@ -7,7 +7,7 @@ use regorus::rvm::instructions::Instruction;
 use regorus::{LimitError, Value as Rego};
 
 use super::limits::{RANGE_MAX, TEXT_BYTES_MAX};
-use super::{casing, convert, lenient};
+use super::{casing, convert, display, lenient};
 use crate::bundle::meaning::Meaning;
 use crate::value;
 
@@ -94,8 +94,8 @@ pub(super) fn bind(program: &mut Program, meaning: Meaning, as_opa: bool) -> BTr
     for (info, slot) in program.builtin_info_table.iter().zip(program.resolved_builtins.iter_mut()) {
         match info.name.as_str() {
             "concat" => slot.0 = |_, _, args, _| concat(args).map_err(Into::into),
-            "sprintf" if as_opa => slot.0 = |_, _, args, _| sprintf_defined(args).map_err(Into::into),
-            "sprintf" => slot.0 = |_, _, args, _| sprintf(args).map_err(Into::into),
+            "sprintf" if as_opa => slot.0 = |_, _, args, _| sprintf_defined(args, Rego::to_string).map_err(Into::into),
+            "sprintf" => slot.0 = |_, _, args, _| sprintf(args, Rego::to_string).map_err(Into::into),
             "replace" => slot.0 = |_, _, args, _| replace(args).map_err(Into::into),
             "trim" => slot.0 = |_, _, args, _| trim(args, true, true).map_err(Into::into),
             "trim_left" => slot.0 = |_, _, args, _| trim(args, true, false).map_err(Into::into),
@@ -118,19 +118,25 @@ pub(super) fn bind(program: &mut Program, meaning: Meaning, as_opa: bool) -> BTr
     refused
 }
 
-/// Makes `count` count a string's characters, as in OPA. regorus counts UTF-16 units.
-pub(super) fn bind_count(program: &mut Program) {
-    let builtins = program.builtin_info_table.iter().zip(program.resolved_builtins.iter_mut());
-    for (_, slot) in builtins.filter(|(info, _)| info.name == "count") {
-        slot.0 = |_, _, args, _| {
-            Ok(match args {
-                [Rego::String(text)] => Rego::from(text.chars().count()),
-                [Rego::Array(items)] => Rego::from(items.len()),
-                [Rego::Set(items)] => Rego::from(items.len()),
-                [Rego::Object(members)] => Rego::from(members.len()),
-                _ => Rego::Undefined,
-            })
-        };
+/// Binds the built-ins that only the cross-check evaluates as OPA does.
+pub(super) fn bind_cross_check(program: &mut Program) {
+    for (info, slot) in program.builtin_info_table.iter().zip(program.resolved_builtins.iter_mut()) {
+        match info.name.as_str() {
+            "count" => slot.0 = |_, _, args, _| Ok(count_as_opa(args)),
+            "sprintf" => slot.0 = |_, _, args, _| sprintf_defined(args, display::as_opa).map_err(Into::into),
+            _ => {}
+        }
+    }
+}
+
+/// Counts a string's characters. regorus counts UTF-16 units.
+fn count_as_opa(args: &[Rego]) -> Rego {
+    match args {
+        [Rego::String(text)] => Rego::from(text.chars().count()),
+        [Rego::Array(items)] => Rego::from(items.len()),
+        [Rego::Set(items)] => Rego::from(items.len()),
+        [Rego::Object(members)] => Rego::from(members.len()),
+        _ => Rego::Undefined,
     }
 }
 
@@ -206,8 +212,11 @@ fn concat(args: &[Rego]) -> BuiltinResult {
     Ok(Rego::from(out.0))
 }
 
+/// Prints a value other than a string for `%s` and `%v`.
+type Printer = fn(&Rego) -> String;
+
 /// `%s`, `%v`, `%d`, `%x` and `%%` without flags and widths; anything else is `undefined`.
-fn sprintf(args: &[Rego]) -> BuiltinResult {
+fn sprintf(args: &[Rego], printer: Printer) -> BuiltinResult {
     let [Rego::String(format), Rego::Array(values)] = args else { return Ok(Rego::Undefined) };
     let mut out = Bounded::default();
     let mut values = values.iter();
@@ -217,7 +226,7 @@ fn sprintf(args: &[Rego]) -> BuiltinResult {
         let mut verbs = after.chars();
         match verbs.next() {
             Some('%') => out.push("%")?,
-            Some(verb) => match values.next().and_then(|value| formatted(verb, value)) {
+            Some(verb) => match values.next().and_then(|value| formatted(verb, value, printer)) {
                 Some(text) => out.push(&text)?,
                 None => return Ok(Rego::Undefined),
             },
@@ -230,10 +239,10 @@ fn sprintf(args: &[Rego]) -> BuiltinResult {
 }
 
 /// OPA's `sprintf` returns a string for every format. An undefined message would drop its denial, so the values are appended instead.
-fn sprintf_defined(args: &[Rego]) -> BuiltinResult {
-    match (sprintf(args)?, args) {
+fn sprintf_defined(args: &[Rego], printer: Printer) -> BuiltinResult {
+    match (sprintf(args, printer)?, args) {
         (Rego::Undefined, [format @ Rego::String(_), values @ Rego::Array(_)]) => {
-            sprintf(&[Rego::from("%s %v"), Rego::from(vec![format.clone(), values.clone()])])
+            sprintf(&[Rego::from("%s %v"), Rego::from(vec![format.clone(), values.clone()])], printer)
         }
         (text, _) => Ok(text),
     }
@@ -245,13 +254,15 @@ pub(super) fn has_unformattable_value(format: &str, values: &Rego) -> bool {
     let mut chars = format.chars();
     let verbs =
         core::iter::from_fn(|| chars.find(|c| *c == '%').and_then(|_| chars.next())).filter(|verb| *verb != '%');
-    verbs.zip(values.iter()).any(|(verb, value)| matches!(verb, 'd' | 'x') && formatted(verb, value).is_none())
+    verbs
+        .zip(values.iter())
+        .any(|(verb, value)| matches!(verb, 'd' | 'x') && formatted(verb, value, Rego::to_string).is_none())
 }
 
-fn formatted(verb: char, value: &Rego) -> Option<String> {
+fn formatted(verb: char, value: &Rego, printer: Printer) -> Option<String> {
     match (verb, value) {
         ('s' | 'v', Rego::String(text)) => Some(text.as_ref().to_owned()),
-        ('s' | 'v', value) => Some(value.to_string()),
+        ('s' | 'v', value) => Some(printer(value)),
         ('d', Rego::Number(number)) if number.is_integer() => Some(number.format_decimal()),
         ('x', Rego::Number(number)) => Some(format!("{:x}", number.as_u64()?)),
         _ => None,
@@ -375,7 +386,7 @@ mod tests {
         let long = text(&"x".repeat(TEXT_BYTES_MAX));
         assert!(concat(&[text(","), Rego::from(vec![long.clone(), text("y")])]).is_err());
         assert!(replace(&[long.clone(), text("x"), text("xx")]).is_err());
-        assert!(sprintf(&[text("%s%s"), Rego::from(vec![long.clone(), long])]).is_err());
+        assert!(sprintf(&[text("%s%s"), Rego::from(vec![long.clone(), long])], Rego::to_string).is_err());
         assert!(range(&[Rego::from(0u64), Rego::from(u64::from(u32::MAX))]).is_err());
         assert!(trim(&[text("abc"), text(&"c".repeat(65))], true, true).is_err());
     }
@@ -396,8 +407,11 @@ mod tests {
     fn ours_answer_as_opa_does() {
         assert_eq!(concat(&[text("/"), Rego::from(vec![text("a"), text("b")])]).unwrap(), text("a/b"));
         let values = Rego::from(vec![text("x"), Rego::from(7u64), Rego::Bool(true)]);
-        assert_eq!(sprintf(&[text("%s has %d%% %v"), values]).unwrap(), text("x has 7% true"));
-        assert_eq!(sprintf(&[text("%10d"), Rego::from(vec![Rego::from(1u64)])]).unwrap(), Rego::Undefined);
+        assert_eq!(sprintf(&[text("%s has %d%% %v"), values], Rego::to_string).unwrap(), text("x has 7% true"));
+        assert_eq!(
+            sprintf(&[text("%10d"), Rego::from(vec![Rego::from(1u64)])], Rego::to_string).unwrap(),
+            Rego::Undefined
+        );
         assert_eq!(replace(&[text("aXbX"), text("X"), text("-")]).unwrap(), text("a-b-"));
         assert_eq!(trim(&[text("..a.b.."), text(".")], true, true).unwrap(), text("a.b"));
         assert_eq!(trim(&[text("..a"), text(".")], false, true).unwrap(), text("..a"));

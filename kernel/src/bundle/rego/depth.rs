@@ -12,7 +12,7 @@ use super::limits::{
 
 /// The token classes that determine where an expression ends.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Token {
+pub(super) enum Token {
     /// A name or keyword, which may be a variable.
     Name,
     /// A number, a string or `_`.
@@ -255,7 +255,7 @@ pub(super) fn membership_offset(text: &str) -> Option<usize> {
 }
 
 /// The first token, and the text after it.
-fn next_token(mut text: &str) -> Option<(Token, &str)> {
+pub(super) fn next_token(mut text: &str) -> Option<(Token, &str)> {
     text = text.trim_start();
     while text.starts_with('#') {
         text = text.split_once(['\n', '\0'])?.1.trim_start();

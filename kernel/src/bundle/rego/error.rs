@@ -42,6 +42,11 @@ impl RegoError {
             let message = format!("this is Rego v0 syntax, and only v1 is supported: {message}");
             return RegoError { hint, ..RegoError::new(file, line, column, message) };
         }
+        if message.contains("the `with` keyword is not supported") {
+            let message = "`with` is not available in a rule that is evaluated: a decision's input and data are fixed";
+            let hint = Some("pass the value to a function instead".to_owned());
+            return RegoError { hint, ..RegoError::new(file, line, column, message.to_owned()) };
+        }
         RegoError::new(file, line, column, message.to_owned())
     }
 }

@@ -11,6 +11,7 @@ use regorus::{Engine, PolicyLengthConfig, Rc, Value as Rego};
 use super::corrections::Corrections;
 use super::guards::Guards;
 use super::limits::GUARDED_COST_MAX;
+use super::scan::Features;
 use super::shape::{self, ResultShape};
 use super::survey::Survey;
 use super::{RegoError, builtins, conflicts, depth, error, glob, heads, matching, meter};
@@ -35,7 +36,7 @@ pub(super) struct Programs {
     ///
     /// An error here is no compile error, because stored policies must still load.
     pub(super) cross_check: Option<Result<Executable, RegoError>>,
-    /// Otherwise the cross-check runs only after `count` has miscounted a string.
+    /// Otherwise the cross-check runs only after `count` or `sprintf` got an argument that OPA treats differently.
     pub(super) is_always_checked: bool,
     pub(super) patterns: matching::Written,
 }
@@ -58,19 +59,23 @@ pub(super) struct Sources<'a> {
     pub(super) modules: &'a [(&'a str, &'a str)],
     pub(super) data: &'a Rego,
     pub(super) meaning: Meaning,
-    pub(super) calls_glob: bool,
+    pub(super) features: Features,
 }
 
 impl Sources<'_> {
     pub(super) fn compile(&self, patterns: Patterns) -> Result<(Programs, Survey), RegoError> {
-        let mut engine = self.parse(Engine::new(), self.texts())?;
+        let mut engine = self.parse(self.engine(), self.texts())?;
         let mut survey = Survey::default();
         let guards = engine.get_modules().iter().map(|it| (survey.add(it, false), Survey::default().add(it, true)));
         let (guards, cross_check_guards): (Vec<Guards>, Vec<Guards>) = guards.unzip();
         let has_corrections = cross_check_guards.iter().any(|guards| guards.has_corrections);
         let (guarded, is_declared) = (self.guarded(guards), self.shape.is_some());
+        if self.features.has_with {
+            // regorus interprets a comprehension in a default value while it compiles, and would apply `with` there.
+            heads::faults(&survey, true).next().map_or(Ok(()), Err)?;
+        }
         if is_declared {
-            engine = self.parse(Engine::new(), guarded.iter().map(String::as_str))?;
+            engine = self.parse(self.engine(), guarded.iter().map(String::as_str))?;
         }
         let program = self.program(engine, &survey, is_declared)?;
         survey.reached = program.rule_infos.iter().map(|rule| rule.name.clone()).collect();
@@ -78,7 +83,7 @@ impl Sources<'_> {
         let mut producers = conflicts::producers(&program);
         let mut can_differ = has_corrections || Corrections::of(&program).are_needed;
         let calls = |name: &str| program.builtin_info_table.iter().any(|builtin| builtin.name == name);
-        let calls_count = calls("count");
+        let may_differ = calls("count") || calls("sprintf");
         if is_declared {
             heads::faults(&survey, true).next().map_or(Ok(()), Err)?;
             sources.extend(matching::constant_patterns(&survey));
@@ -94,7 +99,7 @@ impl Sources<'_> {
         };
         let unsupported_head = heads::faults(&survey, false).next();
         let is_always_checked = can_differ || unsupported_head.is_some();
-        let cross_check = unsupported_head.map(Err).or_else(|| (can_differ || calls_count).then(cross_check));
+        let cross_check = unsupported_head.map(Err).or_else(|| (can_differ || may_differ).then(cross_check));
         let patterns = matching::Written::compile(sources, patterns, is_declared);
         Ok((Programs { primary, cross_check, is_always_checked, patterns }, survey))
     }
@@ -109,9 +114,14 @@ impl Sources<'_> {
         depth::check_cost(&modules, GUARDED_COST_MAX)?;
         let engine = self.parse(engine_without_length_limits(), guarded.iter().map(String::as_str))?;
         let mut program = self.program(engine, survey, true)?;
-        builtins::bind_count(&mut program);
+        builtins::bind_cross_check(&mut program);
         let (producers, corrections) = (conflicts::producers(&program), Corrections::of(&program));
         meter::instrument(program, &producers, &corrections).ok_or_else(|| self.error(TOO_LONG))
+    }
+
+    /// Hoisted imports share one line, which may be longer than any that was written.
+    fn engine(&self) -> Engine {
+        if self.features.has_late_import { engine_without_length_limits() } else { Engine::new() }
     }
 
     fn texts(&self) -> impl Iterator<Item = &str> {
@@ -145,7 +155,7 @@ impl Sources<'_> {
             let text = format!("{error:#}");
             if text.contains(NO_RULE) { error::no_rule(self.entry, self.modules) } else { self.error(&text) }
         })?;
-        let hosted: &[(&str, usize)] = if self.calls_glob { &[(glob::NAME, 3)] } else { &[] };
+        let hosted: &[(&str, usize)] = if self.features.calls_glob { &[(glob::NAME, 3)] } else { &[] };
         let program = Compiler::compile_from_policy_with_host_await(&policy, &[self.entry], hosted)
             .map_err(|error| self.error(&error.to_string()))?;
         let mut program = Arc::unwrap_or_clone(program);

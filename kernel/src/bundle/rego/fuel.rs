@@ -9,12 +9,12 @@ use regorus::Value as Rego;
 use regorus::rvm::Program;
 use regorus::rvm::instructions::{Instruction, LiteralOrRegister};
 
-use super::builtins;
 use super::limits::{
-    BYTES_PER_NODE, INTEGER_BITS_MAX, NODES_PER_UNIT, PATTERN_CLASS_UNITS, PATTERN_COMPILED_UNITS,
-    PATTERN_UNITS_PER_UNIT, VALUE_DEPTH_MAX,
+    BYTES_PER_NODE, COPIED_BYTES_PER_NODE, INTEGER_BITS_MAX, NODES_PER_UNIT, PATTERN_CLASS_UNITS,
+    PATTERN_COMPILED_UNITS, PATTERN_UNITS_PER_UNIT, VALUE_DEPTH_MAX,
 };
 use super::meter::Stops;
+use super::{builtins, display};
 
 /// The budget is spent, or a value is nested too deep or has too many digits.
 #[derive(Debug)]
@@ -32,14 +32,49 @@ pub(super) struct Fuel {
     spent: u64,
     /// Units of looking for patterns that do not make up a unit yet.
     pattern_units: u64,
-    /// Whether `count` got a string with a character that regorus counts twice.
-    pub(super) has_miscounted: bool,
+    /// Whether texts have the prices of kernel version 13.
+    is_strict: bool,
+    /// Whether `count` got a string with a character that regorus counts twice, or `sprintf` got a collection.
+    pub(super) needs_cross_check: bool,
+}
+
+/// The work that an operation does for each byte of a text.
+#[derive(Debug, Clone, Copy)]
+enum TextWork {
+    /// Any, such as changing its case. Before kernel version 13 every operation had this price.
+    Any,
+    /// It shares, copies or searches the text.
+    Copy,
+    /// It copies the text and escapes some characters.
+    Quote,
+}
+
+impl TextWork {
+    fn of_builtin(name: &str) -> TextWork {
+        match name {
+            "sprintf" | "json.marshal" => TextWork::Quote,
+            "concat" | "contains" | "endswith" | "is_string" | "object.get" | "startswith" => TextWork::Copy,
+            _ => TextWork::Any,
+        }
+    }
+
+    fn nodes(self, text: &str) -> u64 {
+        let bytes = text.len() as u64;
+        match self {
+            TextWork::Any => bytes / BYTES_PER_NODE,
+            TextWork::Copy => bytes / COPIED_BYTES_PER_NODE,
+            TextWork::Quote => {
+                let escapes = text.chars().filter(|c| display::is_escaped(*c)).count() as u64;
+                (bytes / COPIED_BYTES_PER_NODE + escapes / ESCAPES_PER_NODE).min(bytes / BYTES_PER_NODE)
+            }
+        }
+    }
 }
 
 impl Fuel {
     /// A meter for `budget` units, over an input and data of `held` nodes.
-    pub(super) const fn new(budget: u64, held: u64) -> Fuel {
-        Fuel { left: budget, held, yields: 0, spent: 0, pattern_units: 0, has_miscounted: false }
+    pub(super) const fn new(budget: u64, held: u64, is_strict: bool) -> Fuel {
+        Fuel { left: budget, held, yields: 0, spent: 0, pattern_units: 0, is_strict, needs_cross_check: false }
     }
 
     /// How many instructions the machine may run in all, if nothing more is charged.
@@ -94,6 +129,13 @@ impl Fuel {
         self.left.saturating_add(1).saturating_mul(NODES_PER_UNIT)
     }
 
+    /// The nodes of a value, if the budget can cover them.
+    fn measure(&self, value: &Rego, work: TextWork) -> Result<u64, Exhausted> {
+        let (work, mut nodes) = (if self.is_strict { work } else { TextWork::Any }, 0);
+        add(value, (self.nodes_left(), work), VALUE_DEPTH_MAX, &mut nodes).ok_or(Exhausted)?;
+        Ok(nodes)
+    }
+
     fn read(&mut self, value: &Rego) -> Result<(), Exhausted> {
         let nodes = size(value, self.nodes_left()).ok_or(Exhausted)?;
         self.spend(nodes / NODES_PER_UNIT)
@@ -101,14 +143,14 @@ impl Fuel {
 
     /// Pays for a value that is built.
     pub(super) fn build(&mut self, value: &Rego) -> Result<(), Exhausted> {
-        let nodes = size(value, self.nodes_left()).ok_or(Exhausted)?;
+        let nodes = self.measure(value, TextWork::Copy)?;
         self.held = self.held.saturating_add(nodes);
         self.spend(nodes / NODES_PER_UNIT)
     }
 
     /// A built-in may walk over its arguments and copy them.
-    fn hand_over(&mut self, value: &Rego) -> Result<(), Exhausted> {
-        let nodes = size(value, self.nodes_left()).ok_or(Exhausted)?;
+    fn hand_over(&mut self, value: &Rego, work: TextWork) -> Result<(), Exhausted> {
+        let nodes = self.measure(value, work)?;
         self.held = self.held.saturating_add(nodes);
         self.spend(nodes / HANDED_NODES_PER_UNIT)
     }
@@ -235,7 +277,7 @@ impl Fuel {
                 let more = builtins::surcharge(&info.name, &args);
                 self.held = self.held.saturating_add(more);
                 self.spend(more)?;
-                args.into_iter().try_for_each(|arg| self.hand_over(arg))
+                args.into_iter().try_for_each(|arg| self.hand_over(arg, TextWork::of_builtin(&info.name)))
             }
             _ => Ok(()),
         }
@@ -244,6 +286,8 @@ impl Fuel {
 
 /// One unit pays for this many nodes of a built-in's arguments.
 const HANDED_NODES_PER_UNIT: u64 = 2;
+/// This many escaped characters count as one more node.
+const ESCAPES_PER_NODE: u64 = 2;
 /// One unit pays for copying this many nodes into what an evaluation is told.
 const TOLD_NODES_PER_UNIT: u64 = 2;
 
@@ -260,13 +304,13 @@ fn length(value: &Rego) -> u64 {
 /// Nodes of a value, shared parts counted as often as they occur; `None` above `limit` or when it is nested too deep.
 pub(super) fn size(value: &Rego, limit: u64) -> Option<u64> {
     let mut nodes = 0u64;
-    add(value, limit, VALUE_DEPTH_MAX, &mut nodes)?;
+    add(value, (limit, TextWork::Any), VALUE_DEPTH_MAX, &mut nodes)?;
     Some(nodes)
 }
 
-fn add(value: &Rego, limit: u64, depth: u32, nodes: &mut u64) -> Option<()> {
+fn add(value: &Rego, (limit, work): (u64, TextWork), depth: u32, nodes: &mut u64) -> Option<()> {
     let own = match value {
-        Rego::String(text) => u64::try_from(text.len()).ok()? / BYTES_PER_NODE,
+        Rego::String(text) => work.nodes(text),
         Rego::Number(number) if number.as_i64().is_none() && number.as_u64().is_none() => digits(number.as_big())?,
         _ => 0,
     };
@@ -276,11 +320,11 @@ fn add(value: &Rego, limit: u64, depth: u32, nodes: &mut u64) -> Option<()> {
     }
     let inner = depth.checked_sub(1);
     match value {
-        Rego::Array(items) => items.iter().try_for_each(|item| add(item, limit, inner?, nodes)),
-        Rego::Set(items) => items.iter_sorted().try_for_each(|item| add(item, limit, inner?, nodes)),
+        Rego::Array(items) => items.iter().try_for_each(|item| add(item, (limit, work), inner?, nodes)),
+        Rego::Set(items) => items.iter_sorted().try_for_each(|item| add(item, (limit, work), inner?, nodes)),
         Rego::Object(object) => object.iter_sorted().try_for_each(|(key, value)| {
-            add(key, limit, inner?, nodes)?;
-            add(value, limit, inner?, nodes)
+            add(key, (limit, work), inner?, nodes)?;
+            add(value, (limit, work), inner?, nodes)
         }),
         _ => Some(()),
     }

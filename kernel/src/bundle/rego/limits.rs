@@ -49,6 +49,10 @@ pub const BUDGET_MAX: u64 = 1_000_000;
 pub const NODES_PER_UNIT: u64 = 8;
 /// One node stands for this many bytes of a text.
 pub const BYTES_PER_NODE: u64 = 8;
+/// The same from kernel version 13, where a text is only shared, copied or searched.
+pub(super) const COPIED_BYTES_PER_NODE: u64 = 32;
+/// From kernel version 13, a unit of looking for a pattern is this many bytes of text.
+pub(super) const SCANNED_BYTES_PER_PATTERN_UNIT: usize = 2;
 /// One unit of work pays for this many units of looking for a pattern, each of which is a byte of text where it has a table.
 pub const PATTERN_UNITS_PER_UNIT: u64 = 16;
 /// Units that compiling a pattern costs which the policy does not write out.

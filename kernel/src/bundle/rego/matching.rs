@@ -6,10 +6,11 @@ use std::collections::BTreeMap;
 use regorus::Value as Rego;
 
 use super::fuel::{Exhausted, Fuel};
+use super::limits::SCANNED_BYTES_PER_PATTERN_UNIT;
 use super::re2;
 use super::survey::Survey;
 use crate::bundle::limits::PATTERN_BYTES_MAX;
-use crate::bundle::pattern::{Pattern, PatternError, PatternSize, Patterns};
+use crate::bundle::pattern::{Pattern, PatternError, PatternSize, Patterns, Pricing};
 
 /// The result of a call, or the syntax error of its pattern.
 pub(super) type Match = Result<Rego, String>;
@@ -68,22 +69,24 @@ impl Written {
     ) -> Result<Match, Exhausted> {
         let (Rego::String(source), Rego::String(text)) = (pattern, text) else { return Ok(Ok(Rego::Undefined)) };
         if let Some(known) = self.patterns.get(source.as_ref()) {
-            return find(known, text, fuel).map(Ok);
+            return find(known, text, is_strict, fuel).map(Ok);
         }
         if source.len() > PATTERN_BYTES_MAX {
             return Err(Exhausted);
         }
         fuel.compile_pattern(source)?;
         match Pattern::compile(&dialect(source, self.is_re2), PatternSize::once(is_strict), 0) {
-            Ok(pattern) => find(&pattern, text, fuel).map(Ok),
+            Ok(pattern) => find(&pattern, text, is_strict, fuel).map(Ok),
             Err(PatternError::Syntax(cause)) => Ok(Err(cause)),
             Err(PatternError::TooLarge(_) | PatternError::TooWide) => Err(Exhausted),
         }
     }
 }
 
-fn find(pattern: &Pattern, text: &str, fuel: &mut Fuel) -> Result<Rego, Exhausted> {
-    let found = pattern.finds_paying(text, |units| fuel.match_pattern(units).is_ok());
+fn find(pattern: &Pattern, text: &str, is_strict: bool, fuel: &mut Fuel) -> Result<Rego, Exhausted> {
+    let pricing =
+        if is_strict { Pricing::Lazy { bytes_per_unit: SCANNED_BYTES_PER_PATTERN_UNIT } } else { Pricing::Original };
+    let found = pattern.finds_paying(text, pricing, |units| fuel.match_pattern(units).is_ok());
     found.map(Rego::Bool).ok_or(Exhausted)
 }
 

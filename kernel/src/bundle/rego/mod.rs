@@ -9,12 +9,14 @@ mod conflicts;
 mod convert;
 mod corrections;
 mod depth;
+mod display;
 mod error;
 mod executable;
 mod fuel;
 mod glob;
 mod guards;
 mod heads;
+mod imports;
 mod input;
 mod lenient;
 pub mod limits;
@@ -45,6 +47,7 @@ use error::Collected;
 use executable::{Executable, Programs, Sources};
 use limits::{BUDGET_MAX, CROSS_CHECK_BUDGETS, ENTRYPOINT_BYTES_MAX, MODULES_MAX, SOURCES_BYTES_MAX};
 use mapping::InputMapping;
+use scan::Features;
 use shape::ResultShape;
 use survey::Survey;
 
@@ -66,7 +69,7 @@ pub struct RegoPolicy {
     kinds: Arc<[Arc<str>]>,
     shape: Option<Arc<ResultShape>>,
     mapping: Option<Arc<InputMapping>>,
-    calls_glob: bool,
+    features: Features,
     /// Whether it may read more of `input.tool` than the name.
     pub(super) reads_declaration: bool,
 }
@@ -107,9 +110,9 @@ impl RegoPolicy {
         let entry = if shape.is_some() { shape::ENTRY } else { entry };
         let mut errors = Collected::default();
         check_shape(entry, modules, &mut errors);
-        let mut calls_glob = false;
+        let mut features = Features::default();
         for (file, source) in modules {
-            calls_glob |= scan::scan(file, source, &mut errors);
+            scan::scan(file, source, &mut features, &mut errors);
         }
         let data = match data.map(convert::object_to_rego) {
             None => Rego::new_object(),
@@ -123,7 +126,14 @@ impl RegoPolicy {
         if !errors.is_empty() {
             return Err(errors.into_sorted());
         }
-        let sources = Sources { entry, shape: shape.as_ref(), modules, data: &data, meaning, calls_glob };
+        let hoisted: Vec<_> = modules.iter().map(|(_, source)| imports::hoist(source)).collect();
+        features.has_late_import = hoisted.iter().any(Option::is_some);
+        let modules: Vec<_> = modules
+            .iter()
+            .zip(&hoisted)
+            .map(|((file, source), text)| (*file, text.as_deref().unwrap_or(source)))
+            .collect();
+        let sources = Sources { entry, shape: shape.as_ref(), modules: &modules, data: &data, meaning, features };
         let (programs, survey) = sources.compile(Patterns::of_policy(meaning, shared)).map_err(|error| vec![error])?;
         let policy = RegoPolicy {
             programs: Arc::new(programs),
@@ -133,7 +143,7 @@ impl RegoPolicy {
             kinds: Arc::new([]),
             shape: shape.map(Arc::new),
             mapping: None,
-            calls_glob,
+            features,
             reads_declaration: true,
         };
         Ok((policy, survey))
@@ -146,7 +156,7 @@ impl RegoPolicy {
 
     /// Whether the policy uses a declared result, an input mapping or `glob.match`.
     pub(super) const fn is_extended(&self) -> bool {
-        self.shape.is_some() || self.mapping.is_some() || self.calls_glob
+        self.shape.is_some() || self.mapping.is_some() || self.features.calls_glob
     }
 
     /// How many bytes the patterns take that the policy writes out.
@@ -174,9 +184,9 @@ impl RegoPolicy {
         (budget, check_budget): (u64, u64),
     ) -> (RegoVote, u64, u64) {
         let (end, fuel) = self.evaluate(&self.programs.primary, input, facts, budget);
-        let (vote, spent) = (self.vote(&end), fuel.spent());
+        let (vote, spent) = (self.vote(&end, facts), fuel.spent());
         match self.cross_check((&vote, &fuel), input, facts, check_budget) {
-            Some((end, checked)) => (vote::stricter(vote, self.vote(&end)), spent, checked),
+            Some((end, checked)) => (vote::stricter(vote, self.vote(&end, facts)), spent, checked),
             None => (vote, spent, 0),
         }
     }
@@ -189,7 +199,7 @@ impl RegoPolicy {
         facts: &impl Facts,
         budget: u64,
     ) -> Option<(run::End, u64)> {
-        let can_differ = vote::permits(vote) && (self.programs.is_always_checked || fuel.has_miscounted);
+        let can_differ = vote::permits(vote) && (self.programs.is_always_checked || fuel.needs_cross_check);
         let compiled = self.programs.cross_check.as_ref().filter(|_| can_differ && facts.has_strict_rego())?;
         Some(match compiled {
             Ok(executable) => {
@@ -200,10 +210,10 @@ impl RegoPolicy {
         })
     }
 
-    fn vote(&self, end: &run::End) -> RegoVote {
+    fn vote(&self, end: &run::End, facts: &impl Facts) -> RegoVote {
         match (end, &self.shape) {
             (run::End::Value(value), Some(shape)) => shape.vote(value),
-            (run::End::Value(value), None) => vote::read(value),
+            (run::End::Value(value), None) => vote::read(value, facts.has_strict_rego()),
             (run::End::Failed(_), _) => RegoVote::Error,
             (run::End::Exhausted, _) => RegoVote::BudgetExhausted,
         }
@@ -212,27 +222,27 @@ impl RegoPolicy {
     /// What the policy returns for a call and, if that is not a decision, why not.
     fn explain(&self, input: &RegoInput<'_>, facts: &impl Facts, budget: u64) -> Vec<String> {
         let (end, fuel) = self.evaluate(&self.programs.primary, input, facts, budget);
-        let (vote, mut lines) = (self.vote(&end), self.describe(&end, budget));
+        let (vote, mut lines) = (self.vote(&end, facts), self.describe(&end, facts, budget));
         let budget = budget.saturating_mul(CROSS_CHECK_BUDGETS);
         if let Some((end, _)) =
-            self.cross_check((&vote, &fuel), input, facts, budget).filter(|(end, _)| self.vote(end) != vote)
+            self.cross_check((&vote, &fuel), input, facts, budget).filter(|(end, _)| self.vote(end, facts) != vote)
         {
             lines.push(
                 "rego: the cross-check with OPA's semantics differs, and the stricter result applies:".to_owned(),
             );
-            lines.extend(self.describe(&end, budget));
+            lines.extend(self.describe(&end, facts, budget));
         }
         lines
     }
 
-    fn describe(&self, end: &run::End, budget: u64) -> Vec<String> {
+    fn describe(&self, end: &run::End, facts: &impl Facts, budget: u64) -> Vec<String> {
         let entry = &self.entry;
         let line = match (end, &self.shape) {
             (run::End::Value(value), Some(shape)) => return shape.explain(value),
             (run::End::Value(Rego::Undefined), None) => {
                 format!("{entry} is undefined, which denies; no definition applies (add a `default`), or two conflict")
             }
-            (run::End::Value(value), None) if self.vote(end) == RegoVote::Error => {
+            (run::End::Value(value), None) if self.vote(end, facts) == RegoVote::Error => {
                 format!("{entry} returned {}, which is not a decision: {}", vote::shown(value), vote::fault(value))
             }
             (run::End::Value(value), None) => format!("{entry} returned {}", vote::shown(value)),
@@ -251,9 +261,10 @@ impl RegoPolicy {
     ) -> (run::End, fuel::Fuel) {
         let situation = &facts.situation();
         let told = input::nodes(input, situation, facts.tables());
-        let mut fuel = fuel::Fuel::new(budget.min(BUDGET_MAX), told.saturating_add(self.data_nodes));
+        let mut fuel =
+            fuel::Fuel::new(budget.min(BUDGET_MAX), told.saturating_add(self.data_nodes), facts.has_strict_rego());
         if fuel.told(told).is_err() {
-            return (run::End::Exhausted, fuel::Fuel::new(0, 0));
+            return (run::End::Exhausted, fuel::Fuel::new(0, 0, false));
         }
         let Some(mut document) = input::document(input, situation, facts.tables()) else {
             let cause = "a number in the arguments cannot be represented exactly".to_owned();

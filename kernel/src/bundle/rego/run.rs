@@ -105,9 +105,13 @@ fn prepare(
         return Err(End::Failed("`%` was given a decimal that is too large to be exact".to_owned()));
     }
     let Some((name, arguments)) = super::builtins::called(program, next, vm.get_registers()) else { return Ok(()) };
-    if let ("count", [Rego::String(text)]) = (name, arguments.as_slice()) {
-        fuel.has_miscounted |= text.chars().any(|c| c.len_utf16() > 1);
-    }
+    fuel.needs_cross_check |= match (name, arguments.as_slice()) {
+        ("count", [Rego::String(text)]) => text.chars().any(|c| c.len_utf16() > 1),
+        ("sprintf", [_, Rego::Array(values)]) => {
+            values.iter().any(|value| matches!(value, Rego::Array(_) | Rego::Set(_) | Rego::Object(_)))
+        }
+        _ => false,
+    };
     let fault = super::lenient::fault(policy, is_strict, name, &arguments);
     fault.map_or(Ok(()), |cause| Err(End::Failed(cause)))
 }

@@ -7,8 +7,17 @@ use super::convert;
 use super::limits::{COLUMNS_MAX, FILE_BYTES_MAX, MODULE_BYTES_MAX, NESTING_MAX, WEIGHT_MAX};
 use super::{Collected, RegoError};
 
-/// Reports what is wrong with one module's text, and returns whether it calls `glob.match`.
-pub(super) fn scan(file: &str, source: &str, errors: &mut Collected) -> bool {
+/// The features in a policy's text that older kernel versions reject.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Features {
+    pub(super) calls_glob: bool,
+    /// The compiler rejects `with` only in the rules that the entry point reaches.
+    pub(super) has_with: bool,
+    pub(super) has_late_import: bool,
+}
+
+/// Reports what is wrong with one module's text, and adds its calls and keywords to `features`.
+pub(super) fn scan(file: &str, source: &str, features: &mut Features, errors: &mut Collected) {
     if file.is_empty() || file.len() > FILE_BYTES_MAX || file.chars().any(char::is_control) {
         errors.push(RegoError::new(
             "rego",
@@ -20,18 +29,15 @@ pub(super) fn scan(file: &str, source: &str, errors: &mut Collected) -> bool {
     if source.len() > MODULE_BYTES_MAX {
         let message = format!("the module has {} bytes; the limit is {MODULE_BYTES_MAX}", source.len());
         errors.push(RegoError::new(file, 1, 1, message));
-        return false;
+        return;
     }
     let long = source.lines().zip(1u32..).find(|(line, _)| line.chars().count() > COLUMNS_MAX);
     if let Some((_, line)) = long {
         errors.push(RegoError::new(file, line, 1, format!("a line may have at most {COLUMNS_MAX} characters")));
-        return false;
+        return;
     }
     let chars = source.chars().collect();
-    let mut scanner =
-        Scanner { chars, at: 0, line: 1, column: 1, file, errors, depth: 0, weight: 0, calls_glob: false };
-    scanner.run();
-    scanner.calls_glob
+    Scanner { chars, at: 0, line: 1, column: 1, file, errors, depth: 0, weight: 0, features }.run();
 }
 
 struct Scanner<'a> {
@@ -45,7 +51,7 @@ struct Scanner<'a> {
     depth: u32,
     /// Tokens so far, each doubled for every bracket or brace around it.
     weight: u64,
-    calls_glob: bool,
+    features: &'a mut Features,
 }
 
 impl Scanner<'_> {
@@ -136,14 +142,11 @@ impl Scanner<'_> {
             path.push(c);
             self.next();
         }
-        if path == "with" {
-            let message = "the `with` keyword is not available: the input and the data of a decision are fixed";
-            self.errors.push(RegoError::new(self.file, line, column, message.to_owned()));
-        }
+        self.features.has_with |= path == "with";
         if self.peek() != Some('(') {
             return;
         }
-        self.calls_glob |= path == super::glob::NAME;
+        self.features.calls_glob |= path == super::glob::NAME;
         if let Standing::Refused(hint) = standing(&path) {
             let message = format!("the built-in `{path}` is not available to policies");
             self.errors.push(RegoError { hint: Some(hint), ..RegoError::new(self.file, line, column, message) });

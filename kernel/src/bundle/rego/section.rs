@@ -73,6 +73,9 @@ pub(in crate::bundle) fn read(
     }
     match RegoPolicy::compile_as(entry, shape, &modules, data.as_ref(), d.meaning, d.shared.as_ref()) {
         Ok((policy, survey)) => {
+            if policy.features.has_with || policy.features.has_late_import {
+                d.needs_version(13);
+            }
             let reads_declaration = survey.reads_declaration(mapping.as_deref());
             let policy = RegoPolicy { kinds: kinds.into(), mapping, reads_declaration, ..policy };
             super::lint::lint(&policy, &survey, tools, at, d);

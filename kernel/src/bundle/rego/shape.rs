@@ -33,10 +33,6 @@ impl ResultShape {
         let roles =
             [("allow", Role::Allow), ("deny", Role::Deny), ("escalate", Role::Escalate), ("reason", Role::Reason)];
         let fields = Fields::open(node, "`result`", &roles.map(|(key, _)| key), &[], d)?;
-        if fields.get("allow").is_none() && fields.get("deny").is_none() {
-            d.error(node.at, BundleErrorKind::MissingKey, "`result` needs the key `allow` or `deny`");
-            return None;
-        }
         let mut rules = Vec::new();
         for (key, role) in roles {
             let Some(value) = fields.get(key) else { continue };
@@ -49,6 +45,13 @@ impl ResultShape {
                 }
                 rules.push((role, path.to_owned()));
             }
+        }
+        if fields.get("allow").is_none() && fields.get("deny").is_none() {
+            if !rules.iter().any(|(role, _)| *role == Role::Escalate) {
+                d.error(node.at, BundleErrorKind::MissingKey, "`result` needs a rule in `allow`, `deny` or `escalate`");
+                return None;
+            }
+            d.needs_version(13);
         }
         Some(ResultShape(rules))
     }
@@ -145,7 +148,8 @@ fn findings(value: &Rego) -> Vec<String> {
     }
 }
 
-fn messages(value: &Rego) -> Vec<String> {
+/// The messages of a `reason`, which may have any type.
+pub(super) fn messages(value: &Rego) -> Vec<String> {
     match value {
         Rego::Undefined | Rego::Null | Rego::Bool(_) => Vec::new(),
         Rego::String(text) if text.is_empty() => Vec::new(),

@@ -2,8 +2,8 @@
 
 use regorus::Value as Rego;
 
-use super::convert;
 use super::limits::{OBLIGATIONS_MAX, REASON_BYTES_MAX, REASONS_MAX, REMOVALS_MAX};
+use super::{convert, mapping, shape};
 use crate::bundle::error::nearest_hint;
 use crate::value::{Object, Value};
 use crate::verdict::Verdict;
@@ -59,8 +59,8 @@ pub struct RegoCompute {
     pub remove: Vec<String>,
 }
 
-/// Reads the value of the entry point.
-pub(super) fn read(value: &Rego) -> RegoVote {
+/// Reads the value of the entry point. Before kernel version 13, `reason` was an unknown member.
+pub(super) fn read(value: &Rego, is_strict: bool) -> RegoVote {
     match value {
         Rego::Undefined => RegoVote::Undefined,
         Rego::Bool(allow) => RegoVote::Vote(RegoDecision {
@@ -69,7 +69,16 @@ pub(super) fn read(value: &Rego) -> RegoVote {
             obligations: Vec::new(),
             compute: None,
         }),
-        value => convert::from_rego(value).and_then(|value| decision(&value)).map_or(RegoVote::Error, RegoVote::Vote),
+        value => {
+            let reason = mapping::member(value, "reason");
+            let is_known = is_strict || *reason == Rego::Undefined;
+            let Some(mut decision) = convert::from_rego(value).filter(|_| is_known).as_ref().and_then(decision) else {
+                return RegoVote::Error;
+            };
+            decision.reasons.extend(shape::messages(reason));
+            decision.reasons.truncate(REASONS_MAX);
+            RegoVote::Vote(decision)
+        }
     }
 }
 
@@ -97,7 +106,7 @@ pub(super) fn stricter(first: RegoVote, second: RegoVote) -> RegoVote {
     }
 }
 
-const MEMBERS: [&str; 4] = ["decision", "reasons", "obligations", "compute"];
+const MEMBERS: [&str; 5] = ["decision", "reason", "reasons", "obligations", "compute"];
 
 /// A value as one line of JSON, cut to a readable length.
 pub(super) fn shown(value: &Rego) -> String {
@@ -134,6 +143,8 @@ pub(super) fn fault(value: &Rego) -> String {
         format!(
             "`obligations` must be at most {OBLIGATIONS_MAX} objects with `type`, and optionally `required` and `params`"
         )
+    } else if object.get("reason").is_some() && decision(&Value::Object(object)).is_some() {
+        "`reason` needs kernel version 13".to_owned()
     } else {
         "`compute` must have `tool`, `set` or `remove`, and be present exactly if the decision is compute".to_owned()
     }
