@@ -8,13 +8,13 @@ use std::error::Error;
 
 use assent_benches::core::pin;
 use assent_benches::percentiles::{Durations, WARM_UP};
-use assent_benches::policy::{Policy, acme, full, hundred_rules};
+use assent_benches::policy::{Policy, acme, full, hundred_rules, with_facts};
 use assent_benches::world::World;
-use assent_kernel::command::{Batch, Command};
+use assent_kernel::command::{Batch, Command, CommandBody, Complete, Completion, ExecutionCommand, RunCommand};
 use assent_kernel::decide::{Decision, now};
-use assent_kernel::event::{Event, EventBody};
+use assent_kernel::event::{Event, EventBody, StepKind};
 use assent_kernel::evolve::{EntryFacts, evolve};
-use assent_kernel::machine::decide_guarded;
+use assent_kernel::machine::{CommandAnswer, decide_guarded};
 use assent_kernel::stamp::Purpose;
 use assent_kernel::state::{Changes, MemoryState, Overlay};
 use assent_kernel::verdict::Verdict;
@@ -31,14 +31,54 @@ const DIFFERENT: usize = 1_000;
 fn main() -> Result<(), Box<dyn Error>> {
     println!("decide: {}", pin());
     for policy in [full::native(), full::cel(), full::rego(), hundred_rules(), acme()] {
-        one(policy)?;
+        one(policy, |_| Ok(()))?;
     }
-    Ok(())
+    one(with_facts(), learn)
 }
 
-fn one(policy: Policy) -> Result<(), Box<dyn Error>> {
+/// Gives the run 50 contacts and a message of the user. The call's first recipient is among the former, and its second in the latter.
+fn learn(world: &mut World) -> Result<(), Box<dyn Error>> {
+    let (agent, command) = (world.agent(0).clone(), world.evaluate_with(0, |call| call.tool = "contacts".into()));
+    let redeem = ExecutionCommand::RedeemEvaluated { evaluated: command.request_id, subject: None, audience: None };
+    let Some(CommandAnswer::Decided { decision_id, seq, .. }) =
+        world.apply_allowed(&Batch { commands: vec![command] })?.0.answers.pop()
+    else {
+        return Err("the look-up was not decided".into());
+    };
+    let contacts: Vec<String> =
+        (1..50).map(|n| format!("contact-{n}@example.com")).chain(["a@example.com".into()]).collect();
+    let complete = ExecutionCommand::Complete(Complete {
+        decision_id,
+        seq,
+        status: Completion::Success,
+        duration_ms: 1,
+        content_type: "application/json".into(),
+        output: format!("{contacts:?}").into_bytes(),
+        redacted: None,
+        taint: Vec::new(),
+        fulfilled: Vec::new(),
+        usage: None,
+    });
+    for command in [redeem, complete] {
+        world.must(agent.clone(), CommandBody::Execution(Box::new(command)))?;
+    }
+    let step = RunCommand::RecordStep {
+        run_id: String::new(),
+        subject: None,
+        kind: StepKind::UserInput,
+        source: None,
+        labels: Vec::new(),
+        content_type: "text/plain".into(),
+        content: format!("{}Please also tell b@example.com.", "My parcel has not arrived yet. ".repeat(16))
+            .into_bytes(),
+    };
+    world.must(agent, CommandBody::Run(Box::new(step))).map(drop)
+}
+
+fn one(policy: Policy, prepare: fn(&mut World) -> Result<(), Box<dyn Error>>) -> Result<(), Box<dyn Error>> {
     let name = policy.name;
     let mut world = World::new(policy)?;
+    prepare(&mut world)?;
     middle_of_a_day(&mut world)?;
     let calls: Vec<Vec<u8>> = (0..DIFFERENT).map(|_| world.evaluate(None).encode()).collect();
     for bytes in &calls {

@@ -113,6 +113,16 @@ pub fn hundred_rules() -> Policy {
     Policy { name: "100 rules", source: source.into_bytes(), call }
 }
 
+/// [`hundred_rules`], where each recipient must be a contact that the run has looked up or one that the user has named.
+pub fn with_facts() -> Policy {
+    let policy = hundred_rules();
+    let lookup = "tools:\n  - {name: contacts, class: mail, action: send, schema: {type: object}, remember: [{fact: contact, each: result, key: item}]}\n";
+    let rules = "rules:\n  - {id: look-up, priority: 0, match: {tool: contacts}, decision: allow}\n";
+    let source = String::from_utf8_lossy(&policy.source).replacen("tools:\n", lookup, 1).replacen("rules:\n", rules, 1)
+        + "    condition: 'args.to.all(to, to in facts.contact || said(to))'\n";
+    Policy { name: "100 rules, facts and said", source: source.into_bytes(), ..policy }
+}
+
 /// The bundle of the example fleet's tenant Acme, and a mail to a customer.
 pub fn acme() -> Policy {
     let source = include_bytes!("../../examples/fleet/bundles/acme/bundle.yaml").to_vec();
