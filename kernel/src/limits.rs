@@ -121,6 +121,8 @@ pub const RUNNING_FACT_CALLS_MAX: usize = 256;
 pub const FACT_READS_MAX: usize = 256;
 /// How long a run keeps a fact or a user's message.
 pub const FACT_LIFE_MICROS: u64 = 30 * DAY_MICROS;
+/// The bytes of facts and counters after which a tick leaves further records for the next day, so that it stays short.
+pub const TICK_TRIMMED_BYTES_MAX: usize = 4 << 20;
 /// Most bytes of an output that facts and usage are read from.
 pub const RESULT_BYTES_MAX: usize = 256 << 10;
 /// Most bytes of the user's words that a run keeps.

@@ -107,7 +107,8 @@ impl CounterTerms {
             Window::Rolling(micros) => micros.to_string(),
             _ => terms.window_text.clone(),
         };
-        let parts = [terms.amount_source().unwrap_or(unit.name()), terms.key_source().unwrap_or_default(), &window];
+        let amount = terms.amount.as_ref().map_or_else(|| unit.name().to_owned(), Cel::tokens);
+        let parts = [amount, terms.key.as_ref().map(Cel::tokens).unwrap_or_default(), window];
         let digest = sha256(&[b"assent counter/1\n", parts.join("\0").as_bytes()]);
         terms.digest = digest.0.iter().take(8).map(|byte| format!("{byte:02x}")).collect();
         Some(terms)

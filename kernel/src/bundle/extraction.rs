@@ -10,7 +10,7 @@ use super::work::Work;
 use crate::charge::Unit;
 use crate::facts::result_of;
 use crate::limits::{FACT_BYTES_MAX, FACT_KEY_BYTES_MAX};
-use crate::state::keys::facts::{FactValue, ITEM_BYTES};
+use crate::state::keys::facts::{Change, FactValue, ITEM_BYTES};
 use crate::value::{Object, Value, parse_object};
 
 /// One call's arguments and result.
@@ -50,17 +50,17 @@ impl<'b> Extraction<'b> {
         !self.tool.facts.remember.is_empty() || !self.tool.facts.forget.is_empty()
     }
 
-    /// For each clause: its fact, its key if the arguments alone determine it, and whether it forgets.
-    pub(crate) fn targets(&self) -> impl Iterator<Item = (&str, Option<String>, bool)> {
-        let operands = Operands { args: self.args.as_ref(), result: None, item: None };
+    /// For each clause: its fact, its key if the arguments alone determine it, and what it does to the row.
+    pub(crate) fn targets(&self) -> impl Iterator<Item = (&str, Option<String>, Change)> {
+        let key = |key: &Cel| self.key(key, Operands { args: self.args.as_ref(), result: None, item: None });
+        let is_write = self.tool.category().is_some_and(|category| category != "read");
         let remember = self.tool.facts.remember.iter().map(move |clause| {
-            (&*clause.fact, clause.key.as_ref().map_or(Some(String::new()), |key| self.key(key, operands)), false)
+            let key = clause.key.as_ref().map_or(Some(String::new()), key);
+            let overwrites = is_write && key.is_some() && !clause.keeps_first;
+            (&*clause.fact, key, if overwrites { Change::Overwrites } else { Change::Adds })
         });
         let forget = self.tool.facts.forget.iter();
-        remember.chain(
-            forget
-                .map(move |clause| (&*clause.fact, clause.key.as_ref().and_then(|key| self.key(key, operands)), true)),
-        )
+        forget.map(move |clause| (&*clause.fact, clause.key.as_ref().and_then(key), Change::Forgets)).chain(remember)
     }
 
     /// The clauses that remember a fact.

@@ -147,6 +147,19 @@ impl Knowledge {
         result
     }
 
+    /// Evaluates a deny rule that is about some calls only. If it matches, what earlier rules lacked is not why the call is denied.
+    pub(super) fn superseding(&self, matches: impl FnOnce() -> Result<bool, ReasonCode>) -> Result<bool, ReasonCode> {
+        if self.lacking.borrow().is_empty() {
+            return matches();
+        }
+        let earlier = self.lacking.take();
+        let matched = matches();
+        if matched != Ok(true) {
+            self.lacking.borrow_mut().extend(earlier);
+        }
+        matched
+    }
+
     fn messages(&self) -> impl Iterator<Item = &UserMessage> {
         self.heard.iter().filter_map(|index| self.view.messages().0.get(*index))
     }
@@ -202,9 +215,12 @@ impl Knowledge {
             let lookups = words::list(lookups.map(|name| format!("`{name}`"))).replace(", ", " or ");
             match (is_unknown, lookups.is_empty()) {
                 (false, true) => None,
-                (false, false) => {
-                    Some(format!("this run has not looked up the `{fact}` that the call needs; call {lookups} first"))
-                }
+                (false, false) => Some(format!(
+                    "no look-up in this run has returned the `{fact}` that the call needs; call {lookups} first"
+                )),
+                (true, false) if !self.view.has_all_rows(fact) => Some(format!(
+                    "`{fact}` is incomplete in this run; call {lookups}, and tell the user if that does not help"
+                )),
                 (true, false) => {
                     Some(format!("`{fact}` is not known for this call; wait for running calls, then call {lookups}"))
                 }
@@ -257,9 +273,10 @@ impl Knowledge {
         self.advise(of, by_rego, outcome);
     }
 
-    /// The payload of a decision for which this tool would run; `None` if facts play no part in it.
-    pub(crate) fn payload(&self, runs: &Tool) -> Option<FactsPayload> {
-        let relied_on: Vec<Read> = self.reads.borrow().iter().cloned().collect();
+    /// The payload of a decision for which this tool would run; `None` if facts play no part in it. A policy that is only observed
+    /// relies on nothing, because it must void no token.
+    pub(crate) fn payload(&self, runs: &Tool, is_enforced: bool) -> Option<FactsPayload> {
+        let relied_on: Vec<Read> = self.reads.take().into_iter().filter(|_| is_enforced).collect();
         let is_needed = !relied_on.is_empty() || runs.facts.reads_outcomes();
         is_needed.then(|| FactsPayload { keeps_arguments: runs.facts.reads_arguments(), relied_on })
     }

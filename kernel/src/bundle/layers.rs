@@ -335,7 +335,9 @@ pub(super) fn rule_vote<'a, 'c>(
         if computes && votes.computed {
             continue;
         }
-        match rule.matches(call, situation, memo) {
+        let matches = || rule.matches(call, situation, memo);
+        let is_specific = rule.verdict == Verdict::Deny && !rule.shadow && !rule.is_unconditional();
+        match if is_specific { memo.work.knowledge.superseding(matches) } else { matches() } {
             Ok(false) => {}
             matched if rule.shadow => votes.shadow_rule(rule, matched.is_err()),
             Ok(true) => {

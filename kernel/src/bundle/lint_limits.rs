@@ -43,7 +43,7 @@ fn uncapped(bundle: &CompiledBundle, budget: &Budget, d: &mut Diagnostics) {
         return;
     };
     let measure = |budget: &Budget| {
-        (budget.unit, budget.counter_terms().and_then(|terms| terms.amount_source()).map(str::to_owned))
+        (budget.unit, budget.counter_terms().and_then(|terms| terms.amount.as_ref()).map(Cel::tokens))
     };
     let caps = |other: &Budget| {
         other.scope != Scope::Run

@@ -37,8 +37,8 @@ pub(super) struct EarlierAttempt<'a> {
     pub(super) still_waits: bool,
     /// The approval that the call waits for with modified arguments. The policy's view of the caller's own then does not matter.
     pub(super) modified_under: Option<&'a ApprovalNeed>,
-    /// Whether the call has started, so that it holds its budgets and idempotency key.
-    pub(super) has_started: bool,
+    /// The call's id if it has started, so that it holds its budgets and idempotency key.
+    pub(super) started: Option<&'a str>,
 }
 
 /// An approval that enough people have given.
@@ -80,7 +80,7 @@ impl<'a> CallRequest<'a> {
 
     /// Whether a suspended call is only checked against a new policy.
     pub(super) fn has_started(&self) -> bool {
-        self.again.is_some_and(|again| again.has_started)
+        self.again.is_some_and(|again| again.started.is_some())
     }
 
     /// Whether the contract's sums already include the call.

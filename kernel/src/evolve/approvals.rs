@@ -12,6 +12,7 @@ use crate::event::{
     INPUT_ROLE, MODIFIED_ROLE, PayloadIntent, PolicyDecision, QUESTION_ROLE, QuestionAnswered, SALT_ROLE, VoidReason,
 };
 use crate::expiry;
+use crate::facts::{FactView, FactsPayload};
 use crate::limits::{APPROVALS_PER_SUBJECT_MAX, APPROVERS_MAX, INDEXED_APPROVALS_MAX, REQUEST_WINDOW_SECONDS};
 use crate::reason::ReasonCode;
 use crate::rules::Version;
@@ -113,8 +114,10 @@ fn waits(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &Pol
         return;
     }
     signing::opened(state, tenant, id, body);
-    if at.commitment(FACTS_ROLE).is_some() {
-        change_details(state, tenant, id, |details| details.facts_as_of = at.seq);
+    if let (Some(facts), Some(run_id)) = (event.payload(FACTS_ROLE).and_then(FactsPayload::read), &event.run_id) {
+        let end_user = String::from_utf8_lossy(event.payload(END_USER_ROLE).unwrap_or_default());
+        let digest = facts.digest(&FactView::of(state, tenant, (&body.environment, run_id), &end_user, at.time));
+        change_details(state, tenant, id, |details| details.facts = digest);
     }
     let expires = known.expires;
     let decision = if known.decision.is_empty() { at.event_id.clone() } else { known.decision.clone() };

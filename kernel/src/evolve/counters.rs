@@ -15,34 +15,52 @@ use crate::state::{Record, StateKey, StateWrite};
 /// Adds the charges in a decision's payload.
 pub(super) fn charge(state: &mut impl StateWrite, at: &EntryFacts, tenant: &TenantId, payload: &[u8]) {
     for charge in accumulator::decode_charges(payload) {
-        let key = StateKey::Counters(tenant.clone(), charge.record.clone());
-        let stored = stored(state, &key);
-        if stored.is_none() && (charge.ends < Time::MAX || run_of_key(&charge.record).is_some()) {
-            scoped::watch(state, at.time, key.clone());
-        }
-        let mut record = stored.unwrap_or_default();
-        record.prune(at.time);
-        let known = record.counters.extract_if(.., |counter| counter.key == charge.key).next();
-        let mut slots = known.map_or_else(Slots::default, |counter| counter.slots);
-        slots.add(charge.ends, charge.amount);
-        record.counters.push(Counter { key: charge.key, source: at.seq, slots });
-        derived::set(state, &key, Some(Record::Counters(record)));
+        change(state, tenant, (&charge, at.seq), Amount::default(), charge.amount);
     }
 }
 
-/// Replaces each charge of a call by what the call has used.
-pub(super) fn settle(state: &mut impl StateWrite, call: &OutstandingRecord, used: impl Fn(&CounterCharge) -> Amount) {
+/// Replaces each charge of a decision by what its call has used.
+pub(super) fn settle(
+    state: &mut impl StateWrite,
+    (decision, call): (Seq, &OutstandingRecord),
+    used: impl Fn(&CounterCharge) -> Amount,
+) {
     for charge in call.progress.payload(ACCUMULATE_ROLE).map(accumulator::decode_charges).unwrap_or_default() {
-        let (key, used) = (StateKey::Counters(call.tenant.clone(), charge.record.clone()), used(&charge));
-        let Some(mut record) = stored(state, &key).filter(|_| used != charge.amount) else { continue };
-        let own = record.counters.iter_mut().find(|counter| counter.key == charge.key);
-        match own.map(|counter| &mut counter.slots) {
-            Some(slots) if used < charge.amount => slots.subtract(charge.ends, charge.amount.minus(used)),
-            own => own.unwrap_or(&mut record.erased).add(charge.ends, used.minus(charge.amount)),
-        }
-        record.prune(crate::decide::progress(state).time);
-        derived::set(state, &key, Some(Record::Counters(record)));
+        change(state, &call.tenant, (&charge, decision), charge.amount, used(&charge));
     }
+}
+
+/// Changes what a decision counts for. A key that has used nothing takes no place.
+fn change(
+    state: &mut impl StateWrite,
+    tenant: &TenantId,
+    (charge, decision): (&CounterCharge, Seq),
+    before: Amount,
+    after: Amount,
+) {
+    if before == after {
+        return;
+    }
+    let (key, now) = (StateKey::Counters(tenant.clone(), charge.record.clone()), crate::decide::progress(state).time);
+    let stored = stored(state, &key);
+    if stored.is_none() && (charge.ends < Time::MAX || run_of_key(&charge.record).is_some()) {
+        scoped::watch(state, now, key.clone());
+    }
+    let mut record = stored.unwrap_or_default();
+    record.prune(now);
+    let has_space = record.admits(&charge.key, now);
+    let known = record.counters.extract_if(.., |counter| counter.key == charge.key).next();
+    let mut counter =
+        known.unwrap_or_else(|| Counter { key: charge.key.clone(), source: decision, slots: Slots::default() });
+    if after < before {
+        counter.slots.subtract(charge.ends, before.minus(after));
+    } else {
+        counter.source = counter.source.max(decision);
+        (if has_space { &mut counter.slots } else { &mut record.erased }).add(charge.ends, after.minus(before));
+    }
+    record.counters.push(counter);
+    record.prune(now);
+    derived::set(state, &key, Some(Record::Counters(record)));
 }
 
 /// Removes the keys that came from an entry.

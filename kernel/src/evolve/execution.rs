@@ -143,7 +143,7 @@ pub(super) fn responded(state: &mut impl StateWrite, at: &EntryFacts, event: &Ev
     budgets::settle(state, charged(tenant, &record), &record.reserved, |reservation, charge| {
         used(charge.unit).unwrap_or(reservation.amount)
     });
-    counters::settle(state, &record, |charge| match charge.unit() {
+    counters::settle(state, (body.decision, &record), |charge| match charge.unit() {
         Some(unit) => used(unit).map_or(charge.amount, Amount::whole),
         None if body.status == Completion::Failure => Amount::default(),
         None => charge.amount,
@@ -181,7 +181,7 @@ pub(crate) fn end_unredeemed(state: &mut impl StateWrite, tenant: &TenantId, dec
     } else {
         budgets::settle(state, charged(tenant, &record), &record.reserved, |_, _| 0);
         sums::refund(state, &record, false);
-        counters::settle(state, &record, |_| Amount::default());
+        counters::settle(state, (decision, &record), |_| Amount::default());
         grants::give_back(state, tenant, &record.leases);
         free_effect(state, tenant, &record, decision);
     }

@@ -15,7 +15,7 @@ use crate::state::{Record, StateKey, StateWrite};
 
 pub(super) fn swept(state: &mut impl StateWrite, at: &EntryFacts, body: &ExpirySwept) {
     let mut walk = Walk::to(state, body.minute, body.row);
-    let mut later = Vec::new();
+    let (mut later, mut removed) = (Vec::new(), 0);
     while (walk.cursor.minute, walk.cursor.row) < (body.minute, body.row) {
         let Some(step) = walk.step(state) else { break };
         state.delete(step.row);
@@ -24,7 +24,7 @@ pub(super) fn swept(state: &mut impl StateWrite, at: &EntryFacts, body: &ExpiryS
             match scoped::look(state, &item) {
                 Look::Gone => state.delete(item),
                 Look::Later => later.push(item),
-                Look::Other => match scoped::trim(state, &item, at.time) {
+                Look::Other => match scoped::trim(state, &item, at.time, &mut removed) {
                     Some(remains) => later.extend(remains.then_some(item)),
                     None => forget(state, at, item),
                 },

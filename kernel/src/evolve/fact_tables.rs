@@ -7,7 +7,7 @@ use crate::command::Completion;
 use crate::facts::FactView;
 use crate::limits::{FACT_BYTES_MAX, RUN_FACT_TABLES_MAX, RUNNING_FACT_CALLS_MAX};
 use crate::state::keys::FactsRecord;
-use crate::state::keys::facts::{FactRow, FactTable, RunningCall};
+use crate::state::keys::facts::{Change, FactRow, FactTable, RunningCall};
 
 /// The outcome of a call whose tool remembers or forgets.
 pub(super) struct CallOutcome<'a> {
@@ -23,8 +23,16 @@ pub(super) struct CallOutcome<'a> {
 /// Notes a call that will change a fact.
 pub(super) fn start(record: &mut FactsRecord, view: &FactView, fact: &str, call: RunningCall, entry: Seq) {
     let Some(definition) = view.definitions.get(fact) else { return };
-    let is_outdated = |table: &FactTable| view.definitions.get(&table.name).is_none_or(|now| now.since != table.since);
-    record.tables.retain(|table| table.environment != view.environment || !is_outdated(table));
+    record.tables.retain(|table| table.environment != view.environment || view.definitions.contains_key(&table.name));
+    for table in record.tables.iter_mut().filter(|table| table.environment == view.environment) {
+        let Some(since) = view.definitions.get(&table.name).map(|now| now.since).filter(|since| *since != table.since)
+        else {
+            continue;
+        };
+        // A write that is still running can make rows of the new definition untrue.
+        table.running.retain(|call| call.change == Change::Forgets);
+        (table.since, table.rows, table.is_incomplete) = (since, Vec::new(), false);
+    }
     let is_it = |table: &FactTable| table.name == fact && table.environment == view.environment;
     if !record.tables.iter().any(is_it) {
         if record.tables.len() >= RUN_FACT_TABLES_MAX {
@@ -40,7 +48,7 @@ pub(super) fn start(record: &mut FactsRecord, view: &FactView, fact: &str, call:
         return table.running.push(call);
     }
     lose(table, entry);
-    if call.forgets {
+    if call.change != Change::Adds {
         // The end of this call will go unnoticed, so no later result is known to be newer.
         (table.rows, table.forgotten) = (Vec::new(), Seq(u64::MAX));
     }
@@ -49,21 +57,23 @@ pub(super) fn start(record: &mut FactsRecord, view: &FactView, fact: &str, call:
 /// Applies an outcome: first what the call forgets, whatever its status, then what it remembers.
 pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutcome<'_>) {
     let entry = outcome.template.entry;
+    // They come from the clauses and not from `running`, because a second outcome can follow an unknown one.
+    let forgets: Vec<_> = outcome.extraction.targets().filter(|(.., change)| *change == Change::Forgets).collect();
     for table in record.tables.iter_mut().filter(|table| table.environment == view.environment) {
         // A call with an unknown outcome can still turn out to have succeeded.
         let is_over = |call: &mut RunningCall| {
-            call.call == outcome.call && (call.forgets || outcome.status != Completion::Unknown)
+            call.call == outcome.call && (call.change == Change::Forgets || outcome.status != Completion::Unknown)
         };
         let ended: Vec<RunningCall> = table.running.extract_if(.., is_over).collect();
         let is_stale = ended.first().is_some_and(|call| table.forgotten > call.decision);
-        for call in ended.iter().filter(|call| call.forgets) {
-            if table.rows.extract_if(.., |row| call.key.as_ref().is_none_or(|key| *key == row.key)).count() > 0 {
+        let name = table.name.clone();
+        for (_, key, _) in forgets.iter().filter(|(fact, ..)| *fact == name) {
+            if table.rows.extract_if(.., |row| key.as_ref().is_none_or(|key| *key == row.key)).count() > 0 {
                 table.changed = entry;
             }
             table.forgotten = table.forgotten.max(entry);
         }
-        let remembering: Vec<&RunningCall> = ended.iter().filter(|call| !call.forgets).collect();
-        let name = table.name.clone();
+        let remembering: Vec<&RunningCall> = ended.iter().filter(|call| call.change != Change::Forgets).collect();
         for clause in outcome.extraction.remembering(&name).filter(|_| !remembering.is_empty()) {
             remember(table, view, outcome, (clause, &remembering), is_stale);
         }
@@ -134,7 +144,8 @@ pub(super) fn remove(record: &mut FactsRecord, entry: Seq, is_gone: impl Fn(Seq,
         let has_gone_source =
             |row: &mut FactRow| is_gone(row.decision, Some(row.time)) || is_gone(row.entry, Some(row.time));
         let rows = table.rows.extract_if(.., has_gone_source).count();
-        let calls = table.running.extract_if(.., |call| !call.forgets && is_gone(call.decision, None)).count();
+        let calls =
+            table.running.extract_if(.., |call| call.change != Change::Forgets && is_gone(call.decision, None)).count();
         table.running.iter_mut().filter(|call| is_gone(call.decision, None)).for_each(|call| call.key = None);
         if rows + calls > 0 {
             lose(table, entry);

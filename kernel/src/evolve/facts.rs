@@ -50,8 +50,8 @@ pub(super) fn started(state: &mut impl StateWrite, at: &EntryFacts, decision: Se
     let Some(extraction) = extraction(&bundle, call, None).filter(Extraction::has_clauses) else { return };
     let view = view_of(state, call, at.time);
     change(state, &call.tenant, &call.run_id, at.time, |record| {
-        for (fact, key, forgets) in extraction.targets() {
-            let running = RunningCall { call: call.call_id().to_owned(), decision, key, forgets };
+        for (fact, key, change) in extraction.targets() {
+            let running = RunningCall { call: call.call_id().to_owned(), decision, key, change };
             fact_tables::start(record, &view, fact, running, at.seq);
         }
     });

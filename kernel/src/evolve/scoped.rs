@@ -1,9 +1,11 @@
 //! What lasts as long as a run, and the run itself: nothing looks at it while the run is open; it goes some time after the run is over.
 
+use std::sync::Arc;
+
 use assent_ledger::ids::{TenantId, Time};
 
 use crate::expiry;
-use crate::limits::{CLOSED_RUN_MICROS, RUN_SCOPE_MICROS};
+use crate::limits::{CLOSED_RUN_MICROS, RUN_SCOPE_MICROS, TICK_TRIMMED_BYTES_MAX};
 use crate::state::keys::RunRecord;
 use crate::state::{Record, StateKey, StateRead, StateWrite};
 
@@ -39,12 +41,21 @@ pub(super) enum Look {
 }
 
 /// Removes what has expired from a record of facts or counters, and returns whether to look at it again; `None` for other records.
-pub(super) fn trim(state: &mut impl StateWrite, item: &StateKey, now: Time) -> Option<bool> {
-    match item {
-        StateKey::Facts(..) => Some(super::facts::expire(state, item, now)),
-        StateKey::Counters(..) => Some(super::counters::expire(state, item, now)),
-        _ => None,
+/// `removed` counts the bytes that the tick has removed.
+pub(super) fn trim(state: &mut impl StateWrite, item: &StateKey, now: Time, removed: &mut usize) -> Option<bool> {
+    let expire = match item {
+        StateKey::Facts(..) => super::facts::expire,
+        StateKey::Counters(..) => super::counters::expire,
+        _ => return None,
+    };
+    if *removed >= TICK_TRIMMED_BYTES_MAX {
+        return Some(true);
     }
+    let bytes = |record: Option<Arc<Record>>| record.map_or(0, |record| record.encode().len());
+    let before = bytes(state.get(item));
+    let remains = expire(state, item, now);
+    *removed += before.saturating_sub(bytes(state.get(item)));
+    Some(remains)
 }
 
 /// Looks at a record that lasts as long as a run, or at a run.

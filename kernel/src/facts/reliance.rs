@@ -1,8 +1,10 @@
 //! The payload `facts` of a decision: what it relied on. Approvers and auditors read it, and a redemption checks that it is still true.
 
+use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::Seq;
 
 use super::{FactView, Lookup};
+use crate::codec::Writer;
 use crate::event::{FACTS_ROLE, PayloadIntent};
 use crate::value::{Number, Object, Value, parse_object};
 
@@ -56,6 +58,26 @@ impl Read {
 }
 
 impl FactsPayload {
+    /// A digest of the keys and values that were read. It is the same in another run that has looked up the same values.
+    pub(crate) fn digest(&self, view: &FactView) -> Hash {
+        let mut w = Writer::new();
+        for (fact, key) in self.relied_on.iter().filter_map(|read| Some((read.fact.as_ref()?, read.key.as_deref()))) {
+            let rows = match key.map(|key| view.lookup(fact, key)) {
+                None => view.rows(fact).0,
+                Some(Lookup::Known(row, value)) => vec![(row, value)],
+                Some(_) => Vec::new(),
+            };
+            w.text(fact);
+            w.text_opt(key);
+            w.count(rows.len());
+            for (row, value) in rows {
+                w.text(&row.key);
+                w.bytes(&value.canonical_bytes());
+            }
+        }
+        sha256(&[b"assent facts/1\n", &w.finish()])
+    }
+
     pub(crate) fn to_payload(&self) -> PayloadIntent {
         let reads = Value::Array(self.relied_on.iter().map(Read::to_value).collect());
         let members =

@@ -10,7 +10,10 @@ const SEPARATORS: &str = ",;";
 
 /// Whether `value` occurs in `message`. `lowered` is the message with ASCII letters in lower case.
 pub(crate) fn occurs(value: &str, message: &str, lowered: &str) -> bool {
-    if value.trim() != value || value.chars().filter(|c| c.is_alphanumeric()).count() < CHARACTERS_MIN {
+    if value.len() > message.len()
+        || value.trim() != value
+        || value.chars().filter(|c| c.is_alphanumeric()).count() < CHARACTERS_MIN
+    {
         return false;
     }
     // Paths and URLs that differ in letter case name different things.

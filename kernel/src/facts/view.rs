@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use assent_ledger::ids::{Seq, TenantId, Time};
 
-use crate::state::keys::facts::{FactDefinition, FactRow, FactTable, UserMessage};
+use crate::state::keys::facts::{Change, FactDefinition, FactRow, FactTable, RunningCall, UserMessage};
 use crate::state::keys::{FactDefinitionsRecord, FactsRecord};
 use crate::state::{Record, StateKey, StateRead};
 use crate::value::Value;
@@ -21,6 +21,8 @@ pub(crate) struct FactView {
     /// When the run was opened.
     pub(crate) opened: Time,
     pub(crate) now: Time,
+    /// The id of the call itself, if it has started. It must not wait for its own outcome.
+    pub(crate) own_call: Option<String>,
 }
 
 /// What is known about one key.
@@ -52,6 +54,7 @@ impl FactView {
             end_user: end_user.to_owned(),
             opened,
             now,
+            own_call: None,
         }
     }
 
@@ -80,13 +83,20 @@ impl FactView {
         self.definitions.get(name).is_none_or(|definition| definition.has_keys)
     }
 
+    fn running<'a>(&'a self, table: &'a FactTable) -> impl Iterator<Item = &'a RunningCall> {
+        table.running.iter().filter(|call| self.own_call.as_ref() != Some(&call.call))
+    }
+
     pub(crate) fn lookup(&self, name: &str, key: &str) -> Lookup<'_> {
-        let (rows, running) = self.table(name).map_or((&[][..], &[][..]), |table| (&*table.rows, &*table.running));
-        let mut running = running.iter().filter(|call| call.key.as_deref().is_none_or(|changed| changed == key));
+        let table = self.table(name);
+        let running = table.into_iter().flat_map(|table| self.running(table));
+        let mut running = running.filter(|call| call.key.as_deref().is_none_or(|changed| changed == key));
+        let rows = table.map_or(&[][..], |table| &table.rows);
         let rows = rows.get(rows.partition_point(|row| row.key.as_str() < key)..).unwrap_or_default();
         let mut rows = rows.iter().take_while(|row| row.key == key);
         if let Some(row) = rows.clone().find(|row| row.end_user == self.end_user) {
-            let value = row.value.as_ref().filter(|_| row.until > self.now && !running.any(|call| call.forgets));
+            let value =
+                row.value.as_ref().filter(|_| row.until > self.now && !running.any(|call| call.change != Change::Adds));
             return value.map_or(Lookup::Unknown, |value| Lookup::Known(row, value.get()));
         }
         // Another end user's row is neither shown nor denied, or claiming a new end user would reset "once only".
@@ -107,7 +117,8 @@ impl FactView {
             _ => None,
         });
         let known: Vec<_> = known.collect();
-        let is_whole = table.running.is_empty() && known.len() == table.rows.len() && self.has_all_rows(name);
+        let is_whole =
+            self.running(table).next().is_none() && known.len() == table.rows.len() && self.has_all_rows(name);
         (known, is_whole)
     }
 

@@ -82,6 +82,7 @@ pub(super) fn walk<E, P: Payloads>(
         for recorded in window.drain(..taken.clamp(1, window.len())) {
             whole &= recorded.entry.seq.0 == start + count;
             lost.note(&recorded, payloads, &state);
+            lost.note_approval(&recorded);
             if let Some(earlier) = lost.superseded_by(&recorded, &state) {
                 change(&mut state, |overlay| end_unredeemed(overlay, &recorded.entry.tenant, earlier));
             }
@@ -277,6 +278,16 @@ impl Lost {
         self.approved.insert(approval.clone(), recorded.entry.seq)
     }
 
+    /// An approval keeps a digest of its call's facts, and the call can be repeated in any run.
+    fn note_approval(&mut self, recorded: &Recorded) {
+        if let Some(EventBody::Decision(decision)) = &recorded.body
+            && recorded.commitment(FACTS_ROLE).is_some()
+            && self.concerns(recorded)
+        {
+            self.approvals.extend(decision.effects.approval.clone());
+        }
+    }
+
     /// Notes an entry that lacks a payload from which facts or usage may derive.
     fn note_facts(&mut self, recorded: &Recorded, state: &MemoryState) {
         let (tenant, Some(run)) = (&recorded.entry.tenant, &recorded.entry.run_id) else { return };
@@ -299,6 +310,7 @@ impl Lost {
             }
             _ => return,
         };
+        self.expiries = true;
         self.runs.insert((tenant.clone(), run.clone()));
         self.tenants.extend(has_usage.then(|| tenant.clone()));
     }

@@ -3,7 +3,8 @@
 use std::borrow::Cow;
 
 use super::Expr;
-use super::eval::{BYTES_PER_STEP, Evaluated, Evaluation, ODD, Val, of_value};
+use super::eval::{Evaluated, Evaluation, ODD};
+use super::values::{BYTES_PER_STEP, Val, of_value};
 use crate::bundle::knowledge::Gap;
 use crate::facts::Lookup;
 use crate::reason::ReasonCode;

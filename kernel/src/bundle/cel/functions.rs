@@ -2,7 +2,8 @@
 
 use std::borrow::Cow;
 
-use super::eval::{Evaluated, Evaluation, Items, ODD, Val};
+use super::eval::{Evaluated, Evaluation, ODD};
+use super::values::{Items, Val};
 use super::{Expr, Fault, Kind};
 use crate::bundle::error::Diagnostics;
 use crate::calendar::{self, Zone};

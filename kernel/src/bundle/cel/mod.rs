@@ -11,6 +11,7 @@ mod functions;
 mod lex;
 mod parse;
 mod spellings;
+mod values;
 
 use core::cell::OnceCell;
 use std::borrow::Cow;
@@ -288,6 +289,18 @@ impl Cel {
 
     pub(super) fn source(&self) -> &str {
         &self.source
+    }
+
+    /// The source without its layout.
+    pub(super) fn tokens(&self) -> String {
+        let tokens = lex::tokens(&self.source).unwrap_or_default().into_iter().map(|(_, token)| match token {
+            lex::Token::Name(name) => name,
+            lex::Token::Text(text) => format!("'{}:{text}", text.len()),
+            lex::Token::Number(number) => number.normal_text(),
+            lex::Token::Sign(sign) => sign.to_owned(),
+            lex::Token::End => String::new(),
+        });
+        tokens.collect::<Vec<_>>().join(" ")
     }
 
     pub(super) fn reads_arguments(&self) -> bool {

@@ -1,5 +1,6 @@
 //! What a change of policy means for an approval that was requested before it, from kernel version 13 on.
 
+use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 
 use super::anew::active;
@@ -66,17 +67,7 @@ pub(super) fn requirement<S: StateRead>(
     signs: bool,
 ) -> Requirement {
     let tenant = &asked.caller.tenant;
-    let as_of =
-        Version::in_force(ctx.state).has_facts().then(|| ApprovalDetailsRecord::of(ctx.state, tenant, id).facts_as_of);
-    let again = Some(EarlierAttempt::of(pending));
-    let repeated = || {
-        let mut evaluate = asked.evaluate.clone();
-        evaluate.context.approval_id = None;
-        evaluate
-    };
-    if let Some(as_of) = as_of.filter(|as_of| as_of.0 > 0)
-        && facts::have_changed(ctx, &CallRequest { evaluate: &repeated(), again, ..*asked }, as_of)
-    {
+    if have_facts_changed(ctx, asked, (id, pending)) {
         return Requirement::Other;
     }
     let Some(known) = approval(ctx, tenant, id).filter(|known| is_older(ctx.state, tenant, known)) else {
@@ -86,7 +77,10 @@ pub(super) fn requirement<S: StateRead>(
     if signatures::signed_bundle(ctx.state, tenant, id, signs).is_some_and(|signed| Some(signed) != bundle) {
         return Requirement::Other;
     }
-    let Some((effective, outcome)) = try_call(ctx, &CallRequest { evaluate: &repeated(), again, ..*asked }) else {
+    let mut evaluate = asked.evaluate.clone();
+    evaluate.context.approval_id = None;
+    let again = Some(EarlierAttempt::of(pending));
+    let Some((effective, outcome)) = try_call(ctx, &CallRequest { evaluate: &evaluate, again, ..*asked }) else {
         return Requirement::Same;
     };
     let lacks_signatures =
@@ -99,6 +93,26 @@ pub(super) fn requirement<S: StateRead>(
         Verdict::Deny if is_forbidding(&outcome.codes) => Requirement::Other,
         Verdict::Escalate | Verdict::Deny => Requirement::Same,
     }
+}
+
+/// Whether the call that approvers were asked about would now rely on other facts than it did then.
+fn have_facts_changed<S: StateRead>(
+    ctx: &Context<'_, S>,
+    asked: &CallRequest<'_>,
+    (id, pending): (&str, &PendingCall),
+) -> bool {
+    let details = ApprovalDetailsRecord::of(ctx.state, &asked.caller.tenant, id);
+    if details.facts == Hash::default() {
+        return false;
+    }
+    let mut evaluate = asked.evaluate.clone();
+    evaluate.context.approval_id = None;
+    if let Some(inputs) = pending.modified.as_ref().filter(|_| !details.is_modified) {
+        evaluate.inputs.clone_from(inputs);
+    }
+    let again = Some(EarlierAttempt::of(pending));
+    facts::digest(ctx, &CallRequest { evaluate: &evaluate, arguments: None, again, ..*asked })
+        .is_some_and(|now| now != details.facts)
 }
 
 /// Whether another policy is in force than the one that requested an approval.

@@ -1,5 +1,6 @@
 //! The facts that a decision reads, and whether they have changed when its call is approved or redeemed.
 
+use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, Time};
 
 use super::judge;
@@ -11,6 +12,7 @@ use crate::event::{END_USER_ROLE, FACTS_ROLE};
 use crate::facts::{FactView, FactsPayload};
 use crate::state::StateRead;
 use crate::state::keys::OutstandingRecord;
+use crate::verdict::Verdict;
 
 pub(super) fn knowledge<S: StateRead>(
     ctx: &Context<'_, S>,
@@ -26,15 +28,15 @@ pub(super) fn knowledge<S: StateRead>(
 
 fn view<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>, run_id: &str) -> FactView {
     let end_user = asked.evaluate.context.end_user().unwrap_or_default();
-    FactView::of(ctx.state, &asked.caller.tenant, (&asked.evaluate.environment, run_id), end_user, ctx.now)
+    let view = FactView::of(ctx.state, &asked.caller.tenant, (&asked.evaluate.environment, run_id), end_user, ctx.now);
+    FactView { own_call: asked.again.and_then(|again| again.started).map(str::to_owned), ..view }
 }
 
-/// Whether the decision of a call would now rely on a row that has changed since its approvers were asked.
-pub(in crate::decide) fn have_changed<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>, since: Seq) -> bool {
-    let Ok((judged, _)) = judge(ctx, asked, &mut Vec::new()) else { return false };
-    let (Some(run_id), Some(facts)) = (&judged.run_id, &judged.facts) else { return false };
-    let view = view(ctx, asked, run_id);
-    !facts.relied_on.iter().all(|read| read.is_unchanged(&view, since))
+/// The digest of the facts that a call would rely on now; `None` if it would be denied, as it is before a look-up.
+pub(in crate::decide) fn digest<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>) -> Option<Hash> {
+    let (judged, _) =
+        judge(ctx, asked, &mut Vec::new()).ok().filter(|(judged, _)| judged.effective() != Verdict::Deny)?;
+    Some(judged.facts.unwrap_or_default().digest(&view(ctx, asked, judged.run_id.as_ref()?)))
 }
 
 /// Whether a call that has not started was decided on facts that are no longer true, or no longer known.

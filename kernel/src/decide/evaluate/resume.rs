@@ -125,11 +125,16 @@ fn replaced(requested: &Evaluate, known: &OutstandingRecord) -> Option<Evaluate>
 fn is_forbidden<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>, known: &OutstandingRecord) -> bool {
     let mut evaluate = replaced(asked.evaluate, known).unwrap_or_else(|| asked.evaluate.clone());
     evaluate.context.approval_id = None;
-    let again = Some(EarlierAttempt { has_started: true, ..EarlierAttempt::default() });
+    let again = Some(EarlierAttempt { started: Some(known.call_id()), ..EarlierAttempt::default() });
     try_call(ctx, &CallRequest { evaluate: &evaluate, arguments: None, again, ..*asked }).is_some_and(
         |(effective, outcome)| {
             // The contract saw this call alone.
-            let also = [ReasonCode::ContractViolated, ReasonCode::PolicyError, ReasonCode::PolicyBudget];
+            let also = [
+                ReasonCode::ContractViolated,
+                ReasonCode::FactMissing,
+                ReasonCode::PolicyError,
+                ReasonCode::PolicyBudget,
+            ];
             let is_denied = is_forbidding(&outcome.codes) || also.iter().any(|code| outcome.codes.contains(code));
             (effective == Verdict::Deny && is_denied) || requires_more(&outcome, known)
         },

@@ -209,5 +209,5 @@ fn vote<S: StateRead>(
     }
     let runs = other.unwrap_or(called.tool);
     counters::charge(ctx, asked, called, (runs, chain), judged);
-    judged.facts = called.work.knowledge.payload(runs);
+    judged.facts = called.work.knowledge.payload(runs, !(judged.observe && judged.soft));
 }

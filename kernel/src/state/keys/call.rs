@@ -57,8 +57,8 @@ record! {
         pub answer: Option<Seq>,
         /// The digest of its call, while that is stored. One tick can end hundreds of approvals, and must not parse their calls.
         pub call: Option<Hash>,
-        /// The decision that approvers see, if it has relied on facts; otherwise 0.
-        pub facts_as_of: Seq as Appended,
+        /// The digest of the facts that its call's decision has relied on; zeros if that has no payload `facts`.
+        pub facts: Hash as Appended,
     }
 
     /// The end users who have an approval or a refusal of one call. It keeps their names, and digests of them, out of the state's keys.

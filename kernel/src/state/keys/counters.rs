@@ -110,7 +110,7 @@ impl CountersRecord {
 
     /// The next time at which less counts against a key.
     pub(crate) fn next_release(&self, key: &str, now: Time) -> Option<Time> {
-        self.live(key, now).filter(|slot| slot.used.0 > 0).map(|slot| slot.ends).min().filter(|ends| *ends < Time::MAX)
+        self.live(key, now).map(|slot| slot.ends).min().filter(|ends| *ends < Time::MAX)
     }
 
     /// Whether a key has a counter, or there is space for one.
@@ -122,7 +122,7 @@ impl CountersRecord {
     /// Removes what no longer counts.
     pub(crate) fn prune(&mut self, now: Time) {
         let all = self.counters.iter_mut().map(|counter| &mut counter.slots).chain([&mut self.erased]);
-        all.for_each(|slots| slots.slots.retain(|slot| slot.ends > now));
+        all.for_each(|slots| slots.slots.retain(|slot| slot.ends > now && slot.used.0 > 0));
         self.counters.retain(|counter| !counter.slots.slots.is_empty());
     }
 

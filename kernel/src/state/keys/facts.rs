@@ -8,7 +8,7 @@ use assent_ledger::ids::{Seq, TenantId, Time};
 
 use super::expiry::KeyBytes;
 use super::recovery::RestoredRecord;
-use crate::codec::{CodecError, Coded, List, Map, Plain, Reader, Text, Writer, record};
+use crate::codec::{CodecError, Coded, List, Map, Plain, Reader, Text, Writer, choice, record};
 use crate::limits::{
     BUDGETS_PER_CALL_MAX, END_USER_BYTES_MAX, FACT_BYTES_MAX, FACT_KEY_BYTES_MAX, FACT_TABLES_MAX, NAME_BYTES_MAX,
     RUN_FACT_TABLES_MAX, RUNNING_FACT_CALLS_MAX, USER_INPUT_BYTES_MAX,
@@ -79,7 +79,7 @@ record! {
         pub(crate) decision: Seq,
         /// The key that it changes; `None` if that may be any.
         pub(crate) key: Option<String> as Text<FACT_KEY_BYTES_MAX>,
-        pub(crate) forgets: bool,
+        pub(crate) change: Change,
     }
 
     /// The content of a step of kind `user-input`.
@@ -112,6 +112,18 @@ record! {
     #[derive(Debug, Clone, PartialEq, Eq, Default)]
     pub struct DerivedRecord {
         pub(crate) keys: Vec<StateKey> as List<KeyBytes, { BUDGETS_PER_CALL_MAX + 1 }>,
+    }
+}
+
+choice! {
+    /// What a running call does to a row.
+    #[derive(Clone, Copy, PartialEq, Eq)]
+    pub(crate) enum Change {
+        /// It may add it. A row that exists stays known meanwhile.
+        1 => Adds,
+        /// It is a write that remembers the new value, so the present one may be untrue already.
+        2 => Overwrites,
+        3 => Forgets,
     }
 }
 
@@ -164,7 +176,8 @@ impl FactsRecord {
     pub(crate) fn sources(&self) -> BTreeSet<Seq> {
         let rows = self.tables.iter().flat_map(|table| &table.rows).flat_map(|row| [row.decision, row.entry]);
         let running = self.tables.iter().flat_map(|table| &table.running);
-        let running = running.filter(|call| call.key.is_some() || !call.forgets).map(|call| call.decision);
+        let running =
+            running.filter(|call| call.key.is_some() || call.change != Change::Forgets).map(|call| call.decision);
         rows.chain(running).chain(self.messages.iter().map(|message| message.entry)).collect()
     }
 }
