@@ -7,6 +7,7 @@ mod commands;
 mod events;
 mod events_of_agents;
 mod events_of_calls;
+mod facts;
 mod heads;
 mod identity;
 mod lifecycle;

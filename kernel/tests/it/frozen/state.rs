@@ -41,6 +41,7 @@ fn rows() -> Vec<Row> {
         super::retention::records(),
         super::lifecycle::records(),
         super::quotas::records(),
+        super::facts::records(),
     ]
     .concat()
 }
@@ -131,4 +132,8 @@ kinds! {
     StateKey::EndUsers(..) => "end-users",
     StateKey::SuspendedCalls(..) => "suspended-calls",
     StateKey::Quotas(_) => "quotas",
+    StateKey::Facts(..) => "facts",
+    StateKey::FactDefinitions(..) => "fact-definitions",
+    StateKey::Counters(..) => "counters",
+    StateKey::Derived(..) => "derived",
 }

@@ -3,6 +3,7 @@
 
 pub mod archive;
 pub mod calls;
+pub mod desk;
 pub mod erasure;
 pub mod random;
 mod recorder;
