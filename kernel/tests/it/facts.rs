@@ -191,6 +191,7 @@ rego:
         allow if input.tool.name == "get_order"
         allow if input.facts.order[input.args.id] == "pending"
 "#;
+    assert_eq!(check(source.replace(", rego_facts: order", "").as_bytes()).1[0].kind, LintKind::UnknownReference);
     let mut world = world_at(13, source);
     assert_eq!(codes(&mut world, cancel()), [FactMissing, RegoDenied]);
     look_up(&mut world, PENDING);

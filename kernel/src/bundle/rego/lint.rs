@@ -97,6 +97,10 @@ fn unknown_input(path: &[String], tools: &Tools) -> Option<String> {
             let is_unknown = !tools.is_empty() && tools.values().all(|tool| tool.requires(name).is_none());
             is_unknown.then(|| format!("no tool declares the argument `{name}`"))
         }
+        [facts, name, ..] if facts == "facts" => {
+            let is_listed = tools.values().flat_map(|tool| &tool.facts.for_rego).any(|fact| **fact == **name);
+            (!is_listed).then(|| format!("no tool lists `{name}` in `rego_facts`"))
+        }
         _ => members::unknown(path),
     }
 }
