@@ -52,15 +52,21 @@ impl<'b> Extraction<'b> {
 
     /// For each clause: its fact, its key if the arguments alone determine it, and what it does to the row.
     pub(crate) fn targets(&self) -> impl Iterator<Item = (&str, Option<String>, Change)> {
-        let key = |key: &Cel| self.key(key, Operands { args: self.args.as_ref(), result: None, item: None });
+        let key = |key: &Cel| self.key_of_arguments(key);
         let is_write = self.tool.category().is_some_and(|category| category != "read");
         let remember = self.tool.facts.remember.iter().map(move |clause| {
             let key = clause.key.as_ref().map_or(Some(String::new()), key);
-            let overwrites = is_write && key.is_some() && !clause.keeps_first;
+            let overwrites = is_write && !clause.keeps_first && !matches!(clause.value, Remembered::Presence);
             (&*clause.fact, key, if overwrites { Change::Overwrites } else { Change::Adds })
         });
         let forget = self.tool.facts.forget.iter();
         forget.map(move |clause| (&*clause.fact, clause.key.as_ref().and_then(key), Change::Forgets)).chain(remember)
+    }
+
+    /// Whether the call forgets one row of a fact, and it is unknown which.
+    pub(crate) fn forgets_unknown_key(&self, fact: &str) -> bool {
+        let clauses = self.tool.facts.forget.iter().filter(|clause| *clause.fact == *fact);
+        clauses.filter_map(|clause| clause.key.as_ref()).any(|key| self.key_of_arguments(key).is_none())
     }
 
     /// The clauses that remember a fact.
@@ -107,6 +113,10 @@ impl<'b> Extraction<'b> {
     fn operands(&self) -> Operands<'_> {
         let parsed = || Some(self.tool.meaning.value(&result_of(self.output?)?));
         Operands { args: self.args.as_ref(), result: self.result.get_or_init(parsed).as_ref(), item: None }
+    }
+
+    fn key_of_arguments(&self, key: &Cel) -> Option<String> {
+        self.key(key, Operands { args: self.args.as_ref(), result: None, item: None })
     }
 
     fn key(&self, key: &Cel, operands: Operands<'_>) -> Option<String> {

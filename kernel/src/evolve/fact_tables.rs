@@ -30,7 +30,7 @@ pub(super) fn start(record: &mut FactsRecord, view: &FactView, fact: &str, call:
             continue;
         };
         // A write that is still running can make rows of the new definition untrue.
-        table.running.retain(|call| call.change == Change::Forgets);
+        table.running.retain(|call| call.change != Change::Adds);
         (table.since, table.rows, table.is_incomplete) = (since, Vec::new(), false);
     }
     let is_it = |table: &FactTable| table.name == fact && table.environment == view.environment;
@@ -73,6 +73,9 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
             }
             table.forgotten = table.forgotten.max(entry);
         }
+        if outcome.extraction.forgets_unknown_key(&name) {
+            lose(table, entry);
+        }
         let remembering: Vec<&RunningCall> = ended.iter().filter(|call| call.change != Change::Forgets).collect();
         for clause in outcome.extraction.remembering(&name).filter(|_| !remembering.is_empty()) {
             remember(table, view, outcome, (clause, &remembering), is_stale);
@@ -97,8 +100,8 @@ fn remember(
     let rows: Vec<_> = match rows {
         Some(rows) => rows.into_iter().map(|(key, value)| (key, Some(value).filter(|_| !is_stale))).collect(),
         None => {
-            if calls.iter().any(|call| call.key.is_none()) {
-                lose(table, outcome.template.entry);
+            for call in calls.iter().filter(|call| call.key.is_none()) {
+                lose_effect(table, call, outcome.template.entry);
             }
             calls.iter().filter_map(|call| Some((call.key.clone()?, None))).collect()
         }
@@ -112,7 +115,11 @@ fn remember(
         let place = table.rows.binary_search_by(|known| (&known.key, &known.end_user).cmp(&(&row.key, &row.end_user)));
         match place.ok().and_then(|index| table.rows.get_mut(index)) {
             Some(known) if known.value == row.value => *known = FactRow { changed: known.changed, ..row },
-            Some(known) if clause.keeps_first || known.decision > decision => {}
+            Some(_) if clause.keeps_first => {}
+            // The two calls overlapped, so either value can be the newer one.
+            Some(known) if known.decision != decision && known.entry > decision => {
+                (table.changed, *known) = (row.entry, FactRow { value: None, ..row });
+            }
             Some(known) => (table.changed, *known) = (row.entry, row),
             None => {
                 row.value = row.value.filter(|_| is_first_known || !clause.keeps_first);
@@ -143,16 +150,25 @@ pub(super) fn remove(record: &mut FactsRecord, entry: Seq, is_gone: impl Fn(Seq,
     for table in &mut record.tables {
         let has_gone_source =
             |row: &mut FactRow| is_gone(row.decision, Some(row.time)) || is_gone(row.entry, Some(row.time));
-        let rows = table.rows.extract_if(.., has_gone_source).count();
-        let calls =
-            table.running.extract_if(.., |call| call.change != Change::Forgets && is_gone(call.decision, None)).count();
-        table.running.iter_mut().filter(|call| is_gone(call.decision, None)).for_each(|call| call.key = None);
-        if rows + calls > 0 {
+        if table.rows.extract_if(.., has_gone_source).count() > 0 {
             lose(table, entry);
         }
+        let is_gone_call = |call: &mut RunningCall| call.change != Change::Forgets && is_gone(call.decision, None);
+        for call in table.running.extract_if(.., is_gone_call).collect::<Vec<_>>() {
+            lose_effect(table, &call, entry);
+        }
+        table.running.iter_mut().filter(|call| is_gone(call.decision, None)).for_each(|call| call.key = None);
     }
     let messages = record.messages.extract_if(.., |message| is_gone(message.entry, Some(message.time))).count();
     record.lacks_messages |= messages > 0;
+}
+
+/// What a call has done will never be known, so neither are the rows that it may have overwritten.
+fn lose_effect(table: &mut FactTable, call: &RunningCall, entry: Seq) {
+    if call.change == Change::Overwrites {
+        table.rows.retain(|row| call.key.as_ref().is_some_and(|key| *key != row.key));
+    }
+    lose(table, entry);
 }
 
 const fn lose(table: &mut FactTable, entry: Seq) {

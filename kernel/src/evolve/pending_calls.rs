@@ -26,8 +26,11 @@ pub(super) fn set(state: &mut impl StateWrite, tenant: &TenantId, id: &str, call
     }
     if Version::in_force(state).bounds_command_cost() {
         let digest = call.as_ref().and_then(standing::unbound_digest);
-        if ApprovalDetailsRecord::of(state, tenant, id).call != digest {
-            approvals::change_details(state, tenant, id, |details| details.call = digest);
+        let known = ApprovalDetailsRecord::of(state, tenant, id);
+        // Both digests would confirm a guess about an erased call.
+        let facts = if call.is_some() { known.facts } else { Hash::default() };
+        if (known.call, known.facts) != (digest, facts) {
+            approvals::change_details(state, tenant, id, |details| (details.call, details.facts) = (digest, facts));
         }
     }
     match call {

@@ -184,6 +184,77 @@ fn a_row_that_a_running_write_will_replace_is_unknown() {
     assert_eq!(tickets.map(|ticket| ticket.redeem(&mut world)), [[Redeemed], [TokenVoid]]);
 }
 
+/// The desk with a `cancel` that remembers the order's new status, and does not forget.
+fn overwriting(key: &str) -> String {
+    let clause = format!("category: reversible_write, remember: [{{fact: order, key: {key}, value: result}}]");
+    DESK.replace("forget: [{fact: order, key: args.id}]", &clause)
+}
+
+#[test]
+fn a_read_that_overlaps_a_write_does_not_hide_its_result() {
+    let cancelled = PENDING.replace("pending", "cancelled");
+    for (key, order) in ["args.id", "result.id"].into_iter().flat_map(|key| (0..3).map(move |order| (key, order))) {
+        let mut world = world_at(13, &overwriting(key));
+        look_up(&mut world, PENDING);
+        let write = start(&mut world, cancel());
+        assert_eq!(verdict(&mut world, cancel()), Deny);
+        if order == 2 {
+            activate_source(&mut world, &overwriting(key).replace("10m", "20m"));
+        }
+        let mut calls = [(write, &*cancelled), (start(&mut world, call("get_order", "{}")), PENDING)];
+        calls.rotate_left(order.min(1));
+        for (ticket, result) in calls {
+            ticket.finish(&mut world, Completion::Success, result);
+        }
+        assert_eq!(codes(&mut world, cancel())[0], FactMissing, "{key}, {order}");
+        look_up(&mut world, PENDING);
+        assert_eq!(verdict(&mut world, cancel()), Allow);
+    }
+}
+
+#[test]
+fn a_write_whose_effect_is_lost_leaves_no_old_row() {
+    for is_erased in [false, true] {
+        let mut world = world_at(13, &overwriting("result.id"));
+        look_up(&mut world, PENDING);
+        let write = start(&mut world, cancel());
+        if is_erased {
+            let input = *payloads(&world, INPUT_ROLE).last().unwrap();
+            erase(&mut world, input);
+        }
+        write.finish(&mut world, Completion::Success, "done");
+        assert_eq!(codes(&mut world, cancel())[0], FactMissing);
+    }
+}
+
+#[test]
+fn a_key_that_cannot_be_forgotten_empties_no_deny_list() {
+    let source = "form: short\ntools: [{name: block, remember: [{fact: b, key: args.to}]}, \
+                  {name: unblock, forget: [{fact: b, key: args.to}]}, pay]\n\
+                  rules: [{tool: pay, condition: args.to in facts.b, decision: deny}, {decision: allow}]";
+    for (inputs, expected) in [(r#"{"to":"ann"}"#, Allow), ("{}", Deny), (r#"{"to":1.5}"#, Deny)] {
+        let mut world = world_at(13, source);
+        perform(&mut world, call("block", r#"{"to":"ann"}"#), "{}");
+        perform(&mut world, call("unblock", inputs), "{}");
+        assert_eq!(verdict(&mut world, pay("ann")), expected, "{inputs}");
+    }
+}
+
+#[test]
+fn a_modified_approval_ends_when_the_original_call_is_now_denied_on_its_facts() {
+    let source = "form: short\ntools: [{name: look, remember: [{fact: left, value: result}]}, refund]\nrules:\n\
+                  - {tool: refund, condition: args.amount > facts.left, decision: deny}\n\
+                  - {tool: refund, decision: escalate}\n- {decision: allow}";
+    for (left, is_granted) in [("600", true), ("100", false)] {
+        let mut world = world_at(13, source);
+        perform(&mut world, call("look", "{}"), "600");
+        let waiting = request(&mut world, refund(500)).decision;
+        vote(&mut world, &waiting, ApprovalAction::Modify(br#"{"id":"A1","amount":50}"#.to_vec()));
+        perform(&mut world, call("look", "{}"), left);
+        assert_eq!(verdict(&mut world, refund(500)) >= Compute, is_granted);
+    }
+}
+
 #[test]
 fn a_suspended_call_resumes_under_a_new_policy_only_if_its_facts_are_known() {
     let blocked = "rules:\n  - {tool: cancel, condition: 'args.id in facts.blocked', decision: deny}";

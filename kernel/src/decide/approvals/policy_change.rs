@@ -111,7 +111,7 @@ fn have_facts_changed<S: StateRead>(
         evaluate.inputs.clone_from(inputs);
     }
     let again = Some(EarlierAttempt::of(pending));
-    facts::digest(ctx, &CallRequest { evaluate: &evaluate, arguments: None, again, ..*asked })
+    facts::digest(ctx, &CallRequest { evaluate: &evaluate, arguments: None, again, ..*asked }, details.is_modified)
         .is_some_and(|now| now != details.facts)
 }
 

@@ -33,9 +33,17 @@ fn view<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>, run_id: &st
 }
 
 /// The digest of the facts that a call would rely on now; `None` if it would be denied, as it is before a look-up.
-pub(in crate::decide) fn digest<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>) -> Option<Hash> {
-    let (judged, _) =
-        judge(ctx, asked, &mut Vec::new()).ok().filter(|(judged, _)| judged.effective() != Verdict::Deny)?;
+///
+/// If `is_replaced`, other arguments will run, so a denial that has read facts counts too.
+pub(in crate::decide) fn digest<S: StateRead>(
+    ctx: &Context<'_, S>,
+    asked: &CallRequest<'_>,
+    is_replaced: bool,
+) -> Option<Hash> {
+    let (judged, _) = judge(ctx, asked, &mut Vec::new()).ok()?;
+    if judged.effective() == Verdict::Deny && !(is_replaced && judged.facts.is_some()) {
+        return None;
+    }
     Some(judged.facts.unwrap_or_default().digest(&view(ctx, asked, judged.run_id.as_ref()?)))
 }
 
