@@ -69,9 +69,8 @@ impl Denial<'_> {
                     && reason.starts_with(BUDGET_REASON))
         };
         let mut said: Vec<String> = reasons.extract_if(.., is_own).collect();
-        // A rule that lacks a fact has not judged the call, and a budget's own reason is more precise than the list of all.
-        let explained =
-            [ReasonCode::FactMissing, ReasonCode::BudgetExceeded, ReasonCode::NoMatchingRule, ReasonCode::RuleDenied];
+        // An allow rule that lacks a fact has not judged the call, and a budget's own reason is more precise than the list of all.
+        let explained = [ReasonCode::FactMissing, ReasonCode::BudgetExceeded, ReasonCode::NoMatchingRule];
         if said.is_empty() || !codes.iter().all(|code| explained.contains(code)) {
             said.extend(call.detail());
         }

@@ -216,7 +216,7 @@ impl Knowledge {
             match (is_unknown, lookups.is_empty()) {
                 (false, true) => None,
                 (false, false) => Some(format!(
-                    "no look-up in this run has returned the `{fact}` that the call needs; call {lookups} first"
+                    "no look-up in this run has returned the `{fact}` that the call needs; if you have not yet, call {lookups} first"
                 )),
                 (true, false) if !self.view.has_all_rows(fact) => Some(format!(
                     "`{fact}` is incomplete in this run; call {lookups}, and tell the user if that does not help"

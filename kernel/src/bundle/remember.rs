@@ -86,7 +86,7 @@ pub(super) struct Definition {
     /// Digest of the clauses that remember and forget it.
     pub(super) digest: Hash,
     has_keys: bool,
-    /// The tools that remember it.
+    /// The tools that an agent can be told to call for it. A write is none, or the agent would cancel an order to be compensated.
     pub(super) sources: Vec<Arc<str>>,
 }
 
@@ -226,7 +226,11 @@ impl BundleFacts {
                 d.error(clause.at, BundleErrorKind::InvalidValue, message);
             }
             table.include(b"remember", tool, &clause.written);
-            if table.sources.last() != Some(&tool.name) {
+            let is_lookup = match tool.category() {
+                Some(category) => category == "read",
+                None => clause.expressions().any(Cel::reads_result),
+            };
+            if is_lookup && table.sources.last() != Some(&tool.name) {
                 table.sources.push(tool.name.clone());
             }
             if facts.tables.len() > FACT_TABLES_MAX {

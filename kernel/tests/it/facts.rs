@@ -88,7 +88,7 @@ fn a_missing_fact_names_its_look_up_and_is_no_strike() {
     let told = detail(&mut world, cancel());
     assert_eq!(
         told,
-        "missing fact: no look-up in this run has returned the `order` that the call needs; call `get_order` first"
+        "missing fact: no look-up in this run has returned the `order` that the call needs; if you have not yet, call `get_order` first"
     );
     assert!(detail(&mut world, call("close_account", r#"{"id":"c1"}"#)).contains("call `sign_in` first"));
     assert_eq!(codes(&mut world, refund(500)), [FactMissing]);
@@ -97,6 +97,18 @@ fn a_missing_fact_names_its_look_up_and_is_no_strike() {
     // `refunded` lacks the order too, but that is not why no rule allows the call.
     assert_eq!(codes(&mut world, refund(500)), [NoMatchingRule]);
     assert_eq!(run_record(&world, "run-1").counters.strikes, 1);
+}
+
+#[test]
+fn a_denial_keeps_its_reason_and_never_advises_a_write() {
+    for (source, is_named) in [("category: read, ", true), ("category: irreversible_write, ", false), ("", false)] {
+        let policy = format!(
+            "form: short\ntools: [{{name: other, {source}remember: [{{fact: done, key: args.id}}]}}, refund]\n\
+             rules: [{{condition: '!(args.id in facts.done)', decision: deny, reason: only when done}}]"
+        );
+        let told = detail(&mut world_at(13, &policy), refund(5));
+        assert!(told.contains("only when done") && told.contains("`other`") == is_named, "{told}");
+    }
 }
 
 #[test]
