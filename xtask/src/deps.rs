@@ -57,12 +57,12 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
     ),
     (
         "assent-authoring",
-        &["assent-bundles", "assent-kernel", "assent-ledger", "assent-mcp", "assent-sdk"],
+        &["assent-bundles", "assent-kernel", "assent-ledger", "assent-mcp", "assent-sdk", "assent-time"],
         &["assent-scenario"],
     ),
     (
         "assent-scenario",
-        &["assent-bundles", "assent-ledger", "assent-mcp", "assent-sdk"],
+        &["assent-bundles", "assent-ledger", "assent-mcp", "assent-sdk", "assent-time"],
         &["assent-kernel", "assent-requests"],
     ),
     ("assent-testkit", &["assent-ledger", "assent-platform", "assent-sdk"], &[]),
