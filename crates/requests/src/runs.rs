@@ -80,6 +80,7 @@ fn step_kind(kind: v1::StepKind) -> Result<StepKind, Malformed> {
         v1::StepKind::Retrieval => Ok(StepKind::Retrieval),
         v1::StepKind::ModelOutput => Ok(StepKind::ModelOutput),
         v1::StepKind::FinalOutput => Ok(StepKind::FinalOutput),
+        v1::StepKind::UserInput => Ok(StepKind::UserInput),
         v1::StepKind::Unspecified => {
             let right = StepKind::ALL.map(StepKind::name).join(", ");
             Err(wrong("kind", "is missing", format_args!("one of: {right}")))

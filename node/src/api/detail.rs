@@ -1,12 +1,15 @@
-//! What an agent is told of a denied or waiting call besides the codes. The kernel words it; this reads the entries and payloads that it needs.
+//! What agents and approvers are told of a denied or waiting call besides the codes. The kernel words it; this reads the entries and payloads that it needs.
 
 use assent_kernel::denial::{self, Denial};
-use assent_kernel::event::{END_USER_ROLE, EventBody, QUESTION_ROLE, REFUSAL_ROLE};
+use assent_kernel::event::{
+    DETAIL_ROLE, END_USER_ROLE, EventBody, FACTS_ROLE, PolicyDetail, QUESTION_ROLE, REFUSAL_ROLE,
+};
 use assent_kernel::state::keys::{ApprovalDetailsRecord, ApprovalStatus};
 use assent_kernel::verdict::Verdict;
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::{Seq, TenantId};
-use assent_proto::v1::EvaluateResponse;
+use assent_proto::v1::{EvaluateResponse, FactReference};
+use serde_json::Value;
 
 use super::Api;
 
@@ -54,6 +57,15 @@ impl Api {
         self.stored_text(details.question.filter(|_| details.answer.is_none())?, QUESTION_ROLE)
     }
 
+    /// The facts that the decision at `seq` relied on, and the reasons that were recorded with it.
+    pub(super) fn grounds_of(&self, seq: Seq) -> Option<(Vec<FactReference>, Vec<String>)> {
+        let leaf = self.node.store().entry(seq).ok()??;
+        let entry = EntryView::parse(&leaf).ok()?;
+        let detail = self.stored_payload(&entry, DETAIL_ROLE).and_then(|bytes| PolicyDetail::read(&bytes));
+        let facts = self.stored_payload(&entry, FACTS_ROLE).and_then(|bytes| relied_on(&bytes));
+        Some((facts.unwrap_or_default(), detail.unwrap_or_default().reasons))
+    }
+
     /// The text of an entry's payload, unless it was erased.
     pub(super) fn stored_text(&self, seq: Seq, role: &str) -> Option<String> {
         let leaf = self.node.store().entry(seq).ok()??;
@@ -65,4 +77,14 @@ impl Api {
         let commitment = entry.payloads().find(|payload| payload.role == role)?.commitment;
         Some(self.node.store().payload(&TenantId::new(entry.tenant).ok()?, &commitment).ok()??.bytes.to_vec())
     }
+}
+
+/// Reads the payload `facts`.
+fn relied_on(payload: &[u8]) -> Option<Vec<FactReference>> {
+    let reference = |read: &Value| {
+        let text = |name: &str| read.get(name).and_then(Value::as_str).map(str::to_owned);
+        let seq = read.get("entry").and_then(Value::as_u64).unwrap_or(0);
+        FactReference { fact: text("fact").unwrap_or_default(), key: text("key"), seq }
+    };
+    Some(serde_json::from_slice::<Value>(payload).ok()?.get("relied_on")?.as_array()?.iter().map(reference).collect())
 }

@@ -11,6 +11,7 @@ pub mod auth;
 mod authors;
 mod batch;
 pub mod bootstrap;
+mod budgets;
 pub mod check;
 pub mod cluster;
 pub mod commands;

@@ -13,7 +13,7 @@ use super::commands::ServiceResult;
 use super::entries::newest;
 use super::limits::LEAF_HASHES_MAX;
 use super::scans::{SLICE_ROWS, Scan};
-use super::{Api, approval_policy, convert, errors, payloads, recipients, signers, state};
+use super::{Api, approval_policy, budgets, convert, errors, payloads, recipients, signers, state};
 use crate::consensus::outcome::ApiError;
 use crate::lifecycle::payload_reads::Disclosure;
 
@@ -119,6 +119,12 @@ impl Query for QueryService {
     async fn read_message(&self, request: Request<v1::ReadMessageRequest>) -> ServiceResult<v1::ReadMessageResponse> {
         let (scan, request) = self.scan(request).await?;
         self.respond(recipients::read(&scan, request).await)
+    }
+
+    async fn budgets(&self, request: Request<v1::BudgetsRequest>) -> ServiceResult<v1::BudgetsResponse> {
+        let (scan, request) = self.scan(request).await?;
+        let caller = scan.caller.clone();
+        self.respond(scan.state_slice(move |api| budgets::read(api, &caller, request)).await)
     }
 }
 

@@ -330,6 +330,10 @@ impl Api {
         let details = ApprovalDetailsRecord::of(view.as_ref(), tenant, &approval.approval_id);
         approval.question = details.question.and_then(|seq| self.stored_text(seq, QUESTION_ROLE)).unwrap_or_default();
         approval.answer = details.answer.and_then(|seq| self.stored_text(seq, ANSWER_ROLE)).unwrap_or_default();
+        // The first payload is the input of the decision that waits.
+        if let Some(seq) = call.payloads.first().and_then(|input| self.node.store().entry_of_payload(tenant, input)) {
+            (approval.facts, approval.reasons) = self.grounds_of(seq).unwrap_or_default();
+        }
     }
 }
 

@@ -12367,6 +12367,58 @@ pub struct ReadMessageResponse {
     #[prost(message, repeated, tag = "8")]
     pub taint: ::prost::alloc::vec::Vec<TaintLabel>,
 }
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BudgetsRequest {
+    /// Defaults to the caller's tenant.
+    #[prost(string, tag = "1")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub environment: ::prost::alloc::string::String,
+    /// Selects the counters of budgets with scope `principal`.
+    #[prost(string, tag = "3")]
+    pub subject: ::prost::alloc::string::String,
+    /// Selects the counters of budgets with scope `run`.
+    #[prost(string, tag = "4")]
+    pub run_id: ::prost::alloc::string::String,
+    /// Selects the counters of budgets with a key, such as a customer's id. It is neither recorded nor logged.
+    #[prost(string, tag = "5")]
+    pub key: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct BudgetsResponse {
+    /// In the policy's order.
+    #[prost(message, repeated, tag = "1")]
+    pub budgets: ::prost::alloc::vec::Vec<BudgetInfo>,
+}
+/// A budget and its use in the current window. Amounts are decimal numbers.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BudgetInfo {
+    #[prost(string, tag = "1")]
+    pub id: ::prost::alloc::string::String,
+    /// run, principal or tenant.
+    #[prost(string, tag = "2")]
+    pub scope: ::prost::alloc::string::String,
+    /// The expression that computes a call's key; empty for a budget without keys.
+    #[prost(string, tag = "3")]
+    pub key_expression: ::prost::alloc::string::String,
+    /// The unit, or the expression that computes a call's amount.
+    #[prost(string, tag = "4")]
+    pub measure: ::prost::alloc::string::String,
+    /// For example `day (Europe/Berlin)` or `rolling 24h`.
+    #[prost(string, tag = "5")]
+    pub window: ::prost::alloc::string::String,
+    #[prost(string, tag = "6")]
+    pub limit: ::prost::alloc::string::String,
+    /// The amount that is spent or reserved; empty if the request lacks the subject, run or key that this budget needs.
+    #[prost(string, tag = "7")]
+    pub used: ::prost::alloc::string::String,
+    /// The limit less `used`, at least 0; empty if `used` is.
+    #[prost(string, tag = "8")]
+    pub left: ::prost::alloc::string::String,
+    /// The next time at which `used` decreases, in RFC 3339; empty if there is none.
+    #[prost(string, tag = "9")]
+    pub next_release: ::prost::alloc::string::String,
+}
 /// Generated client implementations.
 pub mod query_client {
     #![allow(
@@ -12647,6 +12699,28 @@ pub mod query_client {
                 .insert(GrpcMethod::new("assent.v1.Query", "ReadMessage"));
             self.inner.unary(req, path, codec).await
         }
+        /// Returns the budgets of an environment's active policy and what is left of them. Role: the tenant's admin or auditor, or the ledger's auditor.
+        pub async fn budgets(
+            &mut self,
+            request: impl tonic::IntoRequest<super::BudgetsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::BudgetsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/assent.v1.Query/Budgets");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Query", "Budgets"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -12742,6 +12816,14 @@ pub mod query_server {
             tonic::Response<super::ReadMessageResponse>,
             tonic::Status,
         > {
+            let _ = request;
+            Err(tonic::Status::unimplemented("this server does not implement the method"))
+        }
+        /// Returns the budgets of an environment's active policy and what is left of them. Role: the tenant's admin or auditor, or the ledger's auditor.
+        async fn budgets(
+            &self,
+            request: tonic::Request<super::BudgetsRequest>,
+        ) -> std::result::Result<tonic::Response<super::BudgetsResponse>, tonic::Status> {
             let _ = request;
             Err(tonic::Status::unimplemented("this server does not implement the method"))
         }
@@ -13171,6 +13253,49 @@ pub mod query_server {
                     };
                     Box::pin(fut)
                 }
+                "/assent.v1.Query/Budgets" => {
+                    #[allow(non_camel_case_types)]
+                    struct BudgetsSvc<T: Query>(pub Arc<T>);
+                    impl<T: Query> tonic::server::UnaryService<super::BudgetsRequest>
+                    for BudgetsSvc<T> {
+                        type Response = super::BudgetsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::BudgetsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Query>::budgets(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = BudgetsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
                 _ => {
                     Box::pin(async move {
                         let mut response = http::Response::new(
@@ -13322,6 +13447,8 @@ pub enum StepKind {
     ModelOutput = 2,
     /// The run produced its final result.
     FinalOutput = 3,
+    /// The user wrote to the agent; `said` in a policy searches this text. Needs kernel version 13.
+    UserInput = 4,
 }
 impl StepKind {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -13334,6 +13461,7 @@ impl StepKind {
             Self::Retrieval => "STEP_KIND_RETRIEVAL",
             Self::ModelOutput => "STEP_KIND_MODEL_OUTPUT",
             Self::FinalOutput => "STEP_KIND_FINAL_OUTPUT",
+            Self::UserInput => "STEP_KIND_USER_INPUT",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -13343,6 +13471,7 @@ impl StepKind {
             "STEP_KIND_RETRIEVAL" => Some(Self::Retrieval),
             "STEP_KIND_MODEL_OUTPUT" => Some(Self::ModelOutput),
             "STEP_KIND_FINAL_OUTPUT" => Some(Self::FinalOutput),
+            "STEP_KIND_USER_INPUT" => Some(Self::UserInput),
             _ => None,
         }
     }
@@ -14362,6 +14491,25 @@ pub struct ApprovalInfo {
     /// The agent's answer to that question. Only for approvers, admins and auditors.
     #[prost(string, tag = "25")]
     pub answer: ::prost::alloc::string::String,
+    /// The facts that the escalating decision relied on, until the call starts. Only for approvers, admins and auditors.
+    #[prost(message, repeated, tag = "26")]
+    pub facts: ::prost::alloc::vec::Vec<FactReference>,
+    /// The reasons that budgets and Rego recorded with that decision. Only for approvers, admins and auditors.
+    #[prost(string, repeated, tag = "27")]
+    pub reasons: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// A fact, or a message of the user, that a policy has read.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FactReference {
+    /// The fact's name; empty for a message of the user.
+    #[prost(string, tag = "1")]
+    pub fact: ::prost::alloc::string::String,
+    /// Absent if the policy read the whole table; empty for a fact without keys.
+    #[prost(string, optional, tag = "2")]
+    pub key: ::core::option::Option<::prost::alloc::string::String>,
+    /// Position of the outcome or step that supplied it; 0 for a whole table, or if the key was absent.
+    #[prost(uint64, tag = "3")]
+    pub seq: u64,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct LeasesResponse {

@@ -1977,6 +1977,33 @@ Field { name: "public_key", number: 6, kind: Kind::Bytes, label: Label::Single, 
 Field { name: "key_retired", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "When the key was replaced, which was after the message was accepted; empty if the key is current." },
 Field { name: "taint", number: 8, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "The taint labels that the recipient inherits." },
 ] };
+/// `BudgetsRequest`.
+pub static BUDGETS_REQUEST: Message = Message {
+name: "BudgetsRequest", doc: "", fields: &[
+Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the caller's tenant." },
+Field { name: "environment", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "subject", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Selects the counters of budgets with scope `principal`." },
+Field { name: "run_id", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Selects the counters of budgets with scope `run`." },
+Field { name: "key", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "Selects the counters of budgets with a key, such as a customer's id. It is neither recorded nor logged." },
+] };
+/// `BudgetsResponse`.
+pub static BUDGETS_RESPONSE: Message = Message {
+name: "BudgetsResponse", doc: "", fields: &[
+Field { name: "budgets", number: 1, kind: Kind::Message(&BUDGET_INFO), label: Label::Repeated, choice: None, doc: "In the policy's order." },
+] };
+/// `BudgetInfo`.
+pub static BUDGET_INFO: Message = Message {
+name: "BudgetInfo", doc: "A budget and its use in the current window. Amounts are decimal numbers.", fields: &[
+Field { name: "id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "scope", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "run, principal or tenant." },
+Field { name: "key_expression", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The expression that computes a call's key; empty for a budget without keys." },
+Field { name: "measure", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The unit, or the expression that computes a call's amount." },
+Field { name: "window", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "For example `day (Europe/Berlin)` or `rolling 24h`." },
+Field { name: "limit", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "used", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "The amount that is spent or reserved; empty if the request lacks the subject, run or key that this budget needs." },
+Field { name: "left", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "The limit less `used`, at least 0; empty if `used` is." },
+Field { name: "next_release", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "The next time at which `used` decreases, in RFC 3339; empty if there is none." },
+] };
 /// `Query.NewestEntries`.
 pub static QUERY_NEWEST_ENTRIES: Method = Method {
 service: "Query", name: "NewestEntries", path: "/assent.v1.Query/NewestEntries", doc: "Returns one page of entries, newest first. Callers see the same entries as with `Ledger.Entries`.",
@@ -2009,9 +2036,13 @@ input: &SIGNERS_REQUEST, output: &SIGNERS_RESPONSE, streams_in: false, streams_o
 pub static QUERY_READ_MESSAGE: Method = Method {
 service: "Query", name: "ReadMessage", path: "/assent.v1.Query/ReadMessage", doc: "Returns an accepted message and its sender's key until the message expires. Role: the agent that is its recipient.",
 input: &READ_MESSAGE_REQUEST, output: &READ_MESSAGE_RESPONSE, streams_in: false, streams_out: false };
+/// `Query.Budgets`.
+pub static QUERY_BUDGETS: Method = Method {
+service: "Query", name: "Budgets", path: "/assent.v1.Query/Budgets", doc: "Returns the budgets of an environment's active policy and what is left of them. Role: the tenant's admin or auditor, or the ledger's auditor.",
+input: &BUDGETS_REQUEST, output: &BUDGETS_RESPONSE, streams_in: false, streams_out: false };
 /// `Query`.
 pub static QUERY: Service = Service {
-name: "Query", doc: "Paginated and batched reads. Served by any node; a node of an earlier release fails them as unimplemented.", methods: &[&QUERY_NEWEST_ENTRIES, &QUERY_LEAF_HASHES, &QUERY_PAYLOADS, &QUERY_WHOAMI, &QUERY_APPROVAL_POLICY, &QUERY_VOTE_TERMS, &QUERY_SIGNERS, &QUERY_READ_MESSAGE] };
+name: "Query", doc: "Paginated and batched reads. Served by any node; a node of an earlier release fails them as unimplemented.", methods: &[&QUERY_NEWEST_ENTRIES, &QUERY_LEAF_HASHES, &QUERY_PAYLOADS, &QUERY_WHOAMI, &QUERY_APPROVAL_POLICY, &QUERY_VOTE_TERMS, &QUERY_SIGNERS, &QUERY_READ_MESSAGE, &QUERY_BUDGETS] };
 /// `SetRunModeRequest`.
 pub static SET_RUN_MODE_REQUEST: Message = Message {
 name: "SetRunModeRequest", doc: "", fields: &[
@@ -2064,6 +2095,7 @@ Value { name: "unspecified", number: 0 },
 Value { name: "retrieval", number: 1 },
 Value { name: "model-output", number: 2 },
 Value { name: "final-output", number: 3 },
+Value { name: "user-input", number: 4 },
 ] };
 /// `Runs.SetMode`.
 pub static RUNS_SET_MODE: Method = Method {
@@ -2191,6 +2223,15 @@ Field { name: "binding", number: 22, kind: Kind::String, label: Label::Single, c
 Field { name: "end_user", number: 23, kind: Kind::String, label: Label::Single, choice: None, doc: "The end user that the caller claims, until the call starts. Only for approvers, admins and auditors." },
 Field { name: "question", number: 24, kind: Kind::String, label: Label::Single, choice: None, doc: "The latest question of an approver. Only for approvers, admins and auditors." },
 Field { name: "answer", number: 25, kind: Kind::String, label: Label::Single, choice: None, doc: "The agent's answer to that question. Only for approvers, admins and auditors." },
+Field { name: "facts", number: 26, kind: Kind::Message(&FACT_REFERENCE), label: Label::Repeated, choice: None, doc: "The facts that the escalating decision relied on, until the call starts. Only for approvers, admins and auditors." },
+Field { name: "reasons", number: 27, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The reasons that budgets and Rego recorded with that decision. Only for approvers, admins and auditors." },
+] };
+/// `FactReference`.
+pub static FACT_REFERENCE: Message = Message {
+name: "FactReference", doc: "A fact, or a message of the user, that a policy has read.", fields: &[
+Field { name: "fact", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The fact's name; empty for a message of the user." },
+Field { name: "key", number: 2, kind: Kind::String, label: Label::Optional, choice: None, doc: "Absent if the policy read the whole table; empty for a fact without keys." },
+Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Position of the outcome or step that supplied it; 0 for a whole table, or if the key was absent." },
 ] };
 /// `LeasesResponse`.
 pub static LEASES_RESPONSE: Message = Message {

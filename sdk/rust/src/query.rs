@@ -91,6 +91,15 @@ impl Client {
         query!(self, approval_policy, request, deadline)
     }
 
+    /// The budgets of an environment's active policy, and what is left of them.
+    pub async fn budgets(
+        &self,
+        request: v1::BudgetsRequest,
+        deadline: Deadline,
+    ) -> Result<v1::BudgetsResponse, ClientError> {
+        query!(self, budgets, request, deadline)
+    }
+
     /// The terms that a vote on an approval signs.
     pub async fn vote_terms(
         &self,

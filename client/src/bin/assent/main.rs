@@ -30,7 +30,7 @@ use crate::getting_started::{calls, completions, console, local, login, mcp};
 use crate::operators::{anchor, cluster, conformance, doctor, hold, keys};
 #[cfg(feature = "policy")]
 use crate::policies::attack;
-use crate::policies::{bundle, policy};
+use crate::policies::{budget, bundle, policy};
 use crate::terminal::output::{self, CliError};
 
 /// Authorize, record and audit the tool calls of AI agents
@@ -86,6 +86,9 @@ enum Command {
     /// Check, test, compare and activate policies
     #[command(subcommand)]
     Policy(policy::Policy),
+    /// Show what is left of a policy's budgets
+    #[command(subcommand)]
+    Budget(budget::Budget),
     /// Stop an agent, a tool or a tenant immediately
     #[command(subcommand)]
     KillSwitch(control::KillSwitch),
@@ -218,6 +221,7 @@ async fn run(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Run(command) => run::run(&context, command).await,
         Command::Bundle(command) => bundle::run(&context, command).await,
         Command::Policy(command) => return policy::run(&context, command).await,
+        Command::Budget(command) => budget::run(&context, command).await,
         Command::KillSwitch(command) => control::run_kill_switch(&context, command).await,
         Command::Signal(command) => signal::run(&context, command).await,
         Command::Payload(command) => erasure::run(&context, command).await,

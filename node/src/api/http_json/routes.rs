@@ -87,6 +87,8 @@ pub static ROUTES: &[Route] = &[
     get("/v1/approvals/{approval_id}/policy", &describe::QUERY_APPROVAL_POLICY),
     get("/v1/approvals/{approval_id}/terms", &describe::QUERY_VOTE_TERMS),
     get("/v1/signers", &describe::QUERY_SIGNERS),
+    // A budget's key is personal data, and proxies log URLs.
+    post("/v1/budgets", &describe::QUERY_BUDGETS),
     post("/v1/payloads", &describe::QUERY_PAYLOADS),
     get("/v1/payloads/{commitment}", &describe::LEDGER_PAYLOAD),
     get("/v1/checkpoint", &describe::LEDGER_CHECKPOINT),

@@ -83,7 +83,9 @@ fn tenant_kinds() -> impl Iterator<Item = u8> {
     let named = [
         StateKey::Accumulator,
         StateKey::Approval,
+        StateKey::Counters,
         StateKey::DecisionStatus,
+        StateKey::Facts,
         StateKey::Lease,
         StateKey::Memory,
         StateKey::PendingCall,

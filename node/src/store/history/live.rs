@@ -21,7 +21,11 @@ pub(super) fn entries(view: &Generation) -> Result<BTreeSet<Seq>, StoreError> {
         StateKey::ApprovalDetails,
         StateKey::DecisionStatus,
     ];
-    let others = [StateKey::Outstanding(0), StateKey::RefusedCall(TenantId::system(), Hash::default())];
+    let others = [
+        StateKey::Outstanding(0),
+        StateKey::RefusedCall(TenantId::system(), Hash::default()),
+        StateKey::Derived(TenantId::system(), 0),
+    ];
     let (mut entries, mut commitments) = (Vec::new(), Vec::new());
     for kind in named.map(|key| key(TenantId::system(), String::new())).iter().chain(&others) {
         view.scan(&[kind.number()], &mut |key, record| {
@@ -34,7 +38,7 @@ pub(super) fn entries(view: &Generation) -> Result<BTreeSet<Seq>, StoreError> {
                 (_, Record::ApprovalDetails(details)) => entries.extend(details.question.iter().chain(&details.answer)),
                 (_, Record::DecisionStatus(status)) => entries.extend(status.replaced.as_ref().map(|later| later.seq)),
                 (_, Record::RefusedCall(refusal)) => entries.push(refusal.entry),
-                (StateKey::Outstanding(seq), Record::Outstanding(_)) => entries.push(Seq(*seq)),
+                (StateKey::Outstanding(seq) | StateKey::Derived(_, seq), _) => entries.push(Seq(*seq)),
                 _ => {}
             }
             true

@@ -124,6 +124,8 @@ pub enum StepKind {
     ModelOutput,
     /// The run produced its result
     FinalOutput,
+    /// The user wrote to the agent; needs kernel version 13
+    UserInput,
 }
 
 /// A step.
@@ -140,7 +142,7 @@ pub struct StepArgs {
     /// Content, or @FILE; recorded byte for byte
     #[arg(long, value_name = "TEXT|@FILE", default_value = "", hide_default_value = true)]
     content: String,
-    /// Media type of the content [default: application/json]
+    /// Media type of the content [default: text/plain for user-input, otherwise application/json]
     #[arg(long, value_name = "TYPE", default_value = "", hide_default_value = true)]
     content_type: String,
     #[command(flatten)]
@@ -232,7 +234,9 @@ async fn step(context: &Context, args: StepArgs) -> Result<(v1::CommandResponse,
         StepKind::Retrieval => (v1::StepKind::Retrieval, "retrieval"),
         StepKind::ModelOutput => (v1::StepKind::ModelOutput, "model output"),
         StepKind::FinalOutput => (v1::StepKind::FinalOutput, "final output"),
+        StepKind::UserInput => (v1::StepKind::UserInput, "user input"),
     };
+    let is_plain = kind == v1::StepKind::UserInput && args.content_type.is_empty();
     let text = format!("{name} of run {run} recorded");
     let request = v1::RecordStepRequest {
         request_id: context.request_id(),
@@ -241,7 +245,7 @@ async fn step(context: &Context, args: StepArgs) -> Result<(v1::CommandResponse,
         kind: kind.into(),
         source: args.source,
         labels: args.labels.read()?,
-        content_type: args.content_type,
+        content_type: if is_plain { "text/plain".to_owned() } else { args.content_type },
         content: bytes_of(args.content)?.into(),
     };
     Ok((context.client()?.record_step(request, context.deadline()).await?, text))

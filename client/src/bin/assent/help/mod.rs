@@ -14,7 +14,7 @@ use clap::builder::StyledStr;
 const GROUPS: [(&str, &str); 7] = [
     ("Getting started", "init mcp local login logout whoami console calls completions"),
     ("Agent developers", "evaluate check redeem complete status run memory message capability"),
-    ("Policy authors", "policy attack"),
+    ("Policy authors", "policy budget attack"),
     ("Approvers and responders", "approval signer intents kill-switch signal"),
     ("Tenant administrators", "apply tenant principal credential issuer payload"),
     ("Operators", "keys cluster doctor kernel seal anchor hold conformance"),

@@ -3,5 +3,6 @@
 pub mod activation;
 #[cfg(feature = "policy")]
 pub mod attack;
+pub mod budget;
 pub mod bundle;
 pub mod policy;

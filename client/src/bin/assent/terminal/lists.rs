@@ -228,8 +228,20 @@ fn approval_json(found: &v1::ApprovalInfo) -> Value {
         "inputs": inputs_json(&found.inputs), "successor": found.successor,
         "signatures_required": found.signatures_required, "modified": found.modified, "issuer": found.issuer,
         "claims": claims_json(&found.claims), "end_user": found.end_user, "binding": found.binding,
-        "question": found.question, "answer": found.answer, "start_by": found.start_by,
+        "question": found.question, "answer": found.answer, "start_by": found.start_by, "reasons": found.reasons,
+        "facts": Vec::from_iter(found.facts.iter().map(|read| json!({"fact": read.fact, "key": read.key, "seq": read.seq}))),
     })
+}
+
+/// A fact that a decision relied on, and where it came from.
+fn fact_text(v1::FactReference { fact, key, seq }: &v1::FactReference) -> String {
+    let name = match key.as_deref() {
+        _ if fact.is_empty() => "the user's words".to_owned(),
+        None => return format!("{fact} (all rows)"),
+        Some("") => fact.clone(),
+        Some(key) => format!("{fact}[{}]", json!(key)),
+    };
+    if *seq == 0 { format!("{name} (absent)") } else { format!("{name} (entry {seq})") }
 }
 
 /// The calls that can use an approval with this binding; empty if an identical call in any run can.
@@ -241,7 +253,7 @@ pub fn binding_text(binding: &str) -> &str {
     }
 }
 
-/// Whom a call is for, and what earlier votes have asked or changed.
+/// Whom a call is for, what its decision relied on, and what earlier votes have asked or changed.
 pub fn earlier_terms(found: &v1::ApprovalInfo) -> impl Iterator<Item = (&'static str, String)> {
     let modified = found.modified.then(|| ("modified", "an approver replaced the agent's arguments".to_owned()));
     let answer = if found.answer.is_empty() && !found.question.is_empty() { "(none yet)" } else { &found.answer };
@@ -252,6 +264,8 @@ pub fn earlier_terms(found: &v1::ApprovalInfo) -> impl Iterator<Item = (&'static
         ("agent's answer", answer),
     ];
     let texts = texts.into_iter().filter(|(_, text)| !text.is_empty()).map(|(name, text)| (name, text.to_owned()));
+    let reasons = found.reasons.iter().map(|reason| ("reason", reason.clone()));
+    let texts = texts.chain(reasons).chain(found.facts.iter().map(|read| ("relied on", fact_text(read))));
     texts.chain(modified).chain(found.conditions.iter().map(|condition| ("agreed on condition", condition.clone())))
 }
 
