@@ -54,6 +54,7 @@ fn advice(code: &str) -> Option<&'static str> {
         }
         "EFFECT_REPEATED" => "Do not repeat the call; it was already allowed once.",
         "TOO_MANY_WAITING" => "Tell the user, and call again when an approver has resolved the calls that wait.",
+        "FACT_MISSING" => "Make the look-up first, then repeat this call.",
         "RATE_EXCEEDED" => "Wait before you call again.",
         "BUDGET_EXCEEDED" => "The budget does not cover this call. Continue without it, or tell the user.",
         "BEHAVIOUR_LOOP" => "Stop repeating the call; do something else, or tell the user.",

@@ -1,4 +1,4 @@
-//! The parts of the guard that span several requests: end users, suspended calls, and approvers' questions.
+//! The parts of the guard that span several requests: end users and their words, suspended calls, and approvers' questions.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -67,13 +67,31 @@ impl Guard {
         self
     }
 
+    /// Records what the user wrote in the scope's run, where conditions read it with `said`. Needs kernel version 13.
+    ///
+    /// The policy trusts this text, so never pass a model's output, a tool's result or a parent agent's prompt.
+    pub async fn record_user_input(&self, scope: &Scope, text: &str) -> Result<(), ClientError> {
+        let request = v1::RecordStepRequest {
+            request_id: Client::request_id()?,
+            run_id: scope.run.clone(),
+            subject: scope.subject.clone(),
+            kind: v1::StepKind::UserInput.into(),
+            source: "user".to_owned(),
+            content_type: "text/plain".to_owned(),
+            content: text.as_bytes().to_vec().into(),
+            ..v1::RecordStepRequest::default()
+        };
+        let send = |client: Client, request, deadline| async move { client.record_step(request, deadline).await };
+        self.request(&request, send).await.map(drop)
+    }
+
     /// Records that a call has paused, and returns the output so far as the agent may read it. For 24 hours, a [`Guard::permit`] of the identical
     /// call, in the same run and for the same end user, resumes it from any process without another approval or charge.
     ///
     /// If the ledger cannot suspend the call, before kernel version 13 or at a limit, `outcome.status` is recorded instead, and the identical call is
     /// decided as a new one.
     pub async fn suspend(&self, permit: &Permit, outcome: Outcome) -> Result<String, RecordError> {
-        match self.report(permit, Outcome { status: v1::Completion::Suspended, ..outcome.clone() }).await {
+        match self.report(permit, Outcome { status: v1::Completion::Suspended, ..outcome.clone() }, None).await {
             Ok((_, ruling)) if ruling.verdict() != v1::Verdict::Allow => {}
             Err(ClientError::Refused { code, .. }) if ["NEEDS_KERNEL", "MALFORMED"].contains(&code.as_str()) => {}
             reported => return ruled(reported).map(|(shown, _)| shown),

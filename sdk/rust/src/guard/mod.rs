@@ -41,12 +41,14 @@ pub struct Guard {
     /// The source of the clients that redeem and report, if they have another credential.
     reporter: Option<Arc<dyn Ledger>>,
     conversation: Conversation,
+    /// The expected usage of each call.
+    estimate: Option<v1::Usage>,
 }
 
 impl Guard {
     /// A guard that redeems as `executor`, the name by which policies and tokens know it; it may be empty.
     pub fn new(ledger: Arc<dyn Ledger>, executor: String) -> Guard {
-        Guard { ledger, executor, reporter: None, conversation: Conversation::default() }
+        Guard { ledger, executor, reporter: None, conversation: Conversation::default(), estimate: None }
     }
 
     /// A guard that redeems and reports outcomes with a separate, tenant-wide credential. An agent that holds the deciding credential then cannot
@@ -54,6 +56,13 @@ impl Guard {
     #[must_use]
     pub fn with_reporter(self, reporter: Arc<dyn Ledger>) -> Guard {
         Guard { reporter: Some(reporter), ..self }
+    }
+
+    /// A guard whose calls each reserve this usage in the policy's budgets. If the estimate is an upper bound, concurrent calls cannot exceed a
+    /// budget together. The reservation counts as used unless [`Guard::complete_with_usage`] replaces it.
+    #[must_use]
+    pub fn with_estimate(&self, estimate: v1::Usage) -> Guard {
+        Guard { estimate: Some(estimate), ..self.clone() }
     }
 
     fn reporter(&self) -> &dyn Ledger {
@@ -168,6 +177,7 @@ impl Guard {
             budgets: stated.budgets,
             approval_id: stated.approval_id,
             claims: stated.claims,
+            usage: self.estimate,
             ..self.conversation.context()
         };
         let redeem = v1::Redemption { request_id: Client::request_id()?, audience: self.executor.clone() };
@@ -301,11 +311,26 @@ impl Guard {
         permit: &Permit,
         outcome: Outcome,
     ) -> Result<(String, v1::RulingResponse), RecordError> {
-        ruled(self.report(permit, outcome).await)
+        ruled(self.report(permit, outcome, None).await)
+    }
+
+    /// [`Guard::complete`] that charges the call's actual usage instead of its reservation. Both of its units are replaced.
+    pub async fn complete_with_usage(
+        &self,
+        permit: &Permit,
+        outcome: Outcome,
+        usage: v1::Usage,
+    ) -> Result<String, RecordError> {
+        ruled(self.report(permit, outcome, Some(usage)).await).map(|(shown, _)| shown)
     }
 
     /// Sends an outcome, which the ruling may reject.
-    async fn report(&self, permit: &Permit, outcome: Outcome) -> Result<(String, v1::RulingResponse), ClientError> {
+    async fn report(
+        &self,
+        permit: &Permit,
+        outcome: Outcome,
+        usage: Option<v1::Usage>,
+    ) -> Result<(String, v1::RulingResponse), ClientError> {
         let Outcome { status, output, labels } = outcome;
         let (shown, fulfilled) = permit.redaction.shown(&output).map(|shown| (shown.text, shown.fulfilled)).unzip();
         let (content_type, recorded) = payload(&output);
@@ -320,6 +345,7 @@ impl Guard {
             redacted: shown.as_deref().map(|shown| payload(shown).1.into()),
             fulfilled: fulfilled.into_iter().collect(),
             taint: labels,
+            usage,
             ..v1::CompleteRequest::default()
         };
         let send = |client: Client, request, deadline| async move {
