@@ -21,6 +21,7 @@ const ADVICE = {
   APPROVAL_EXPIRED: "No approver responded in time. Tell the user; repeating the call requests a new approval.",
   EFFECT_REPEATED: "Do not repeat the call; it was already allowed once.",
   TOO_MANY_WAITING: "Too many calls wait for approval. Tell the user, and call again once some are decided.",
+  FACT_MISSING: "Make the look-up first, then repeat this call.",
   RATE_EXCEEDED: "Wait before you call again.",
   BUDGET_EXCEEDED: "The budget does not cover this call. Continue without it, or tell the user.",
   BEHAVIOUR_LOOP: "Stop repeating the call; do something else, or tell the user.",

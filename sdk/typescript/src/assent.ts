@@ -6,7 +6,7 @@ import { noticeOf, withNotice } from "./changes.js";
 import { configured, type PlaceOptions, unconfigured } from "./config.js";
 import { base64, type Call, Decision } from "./decision.js";
 import { NotDecided, WaitsForApproval } from "./errors.js";
-import { attributed, Executor } from "./executor.js";
+import { attributed, Executor, noteInnerCall } from "./executor.js";
 import { isBuilding } from "./frameworks.js";
 import type { DecisionEvent, OutcomeEvent } from "./hooks.js";
 import { Leases } from "./leases.js";
@@ -14,11 +14,13 @@ import { Ledger, type Place, type Precondition } from "./ledger.js";
 import { DEFAULT_ENVIRONMENT, environmentCheck, hasLocalNode, localPlace } from "./local.js";
 import { Memory } from "./memory.js";
 import { Messages, type SigningKey } from "./messages.js";
+import { guardClient } from "./model_clients.js";
+import { checkModelOptions, type ModelOptions } from "./model_usage.js";
 import { checkIdentity, type Id, ownRunName, runName, userName } from "./names.js";
 import { Operations } from "./operations.js";
 import { checkOptions, whole } from "./options.js";
 import { given as onlySet, type Json } from "./outputs.js";
-import { observe } from "./permit.js";
+import { observe, permit } from "./permit.js";
 import { fetchRecording, Recording } from "./recording.js";
 import { type GovernedCall, refuseInReplay, Replay, replayOf, type ReplayOptions } from "./replay.js";
 import { played } from "./replayed.js";
@@ -34,6 +36,8 @@ import {
   type ToolOptions,
   type Yielding,
 } from "./tool.js";
+import { wireUsage } from "./usage.js";
+import { UserInput } from "./user_input.js";
 import { snapshot, type Snapshot } from "./values.js";
 import type {
   ApprovalInfo,
@@ -55,6 +59,8 @@ const CALL_OPTIONS = [
   "user",
   "hiddenParameters",
   "tellModel",
+  "estimate",
+  "usage",
 ];
 const CLIENT_OPTIONS = [
   "environment",
@@ -98,6 +104,7 @@ export class Assent {
   readonly #runs: Runs;
   readonly #executor: Executor;
   readonly #operations: Operations;
+  readonly #userInput: UserInput;
   /** The questions that the model may answer, each with its conversation. */
   readonly #questions: string[] = [];
   readonly #delegators = new AsyncLocalStorage<string[]>();
@@ -112,6 +119,7 @@ export class Assent {
     this.#runs = new Runs(options.strict ?? false);
     this.#executor = new Executor(this.#ledger);
     this.#operations = new Operations(this.#ledger, this.#runs, options.environment, options.subject ?? "");
+    this.#userInput = new UserInput(this.#operations);
     this.leases = new Leases(this.#operations);
   }
 
@@ -203,6 +211,7 @@ export class Assent {
         onlyReads,
         tellModel,
         signal,
+        meter: options.usage,
       };
       // Around the executor, because the steps of a generator run in the context that it keeps.
       return (await this.#runs.forUser(user, () => this.#executor.run(job))) as R;
@@ -213,6 +222,34 @@ export class Assent {
       }
       throw attributed(error, tool);
     }
+  }
+
+  /** Makes each request of an OpenAI or Anthropic client a call of a tool, which reserves and settles its usage. Returns the client. */
+  guardModel<C extends object>(client: C, options: ModelOptions = {}): C {
+    checkModelOptions(options);
+    const { tool = "call_model" } = options;
+    guardClient(client, options, async (inputs, estimate, signal) => {
+      try {
+        refuseInReplay(tool, "the request would be sent to the model; make it inside a guarded tool");
+        const { call, request } = this.#request(tool, inputs, { estimate });
+        await this.#runs.confirm(tool);
+        noteInnerCall();
+        return await permit(this.#ledger, call, request, name => name === tool, signal);
+      } catch (error) {
+        throw attributed(error, tool);
+      }
+    });
+    return client;
+  }
+
+  /** Records what the user wrote in the current run, for `said` in conditions. Never pass text from a model or a tool. */
+  userInput(text: string): Promise<void> {
+    return this.#userInput.text(text);
+  }
+
+  /** `userInput` for a framework's hook: records the last message if it is the user's, except inside a guarded tool. */
+  userInputFrom(messages: readonly unknown[]): Promise<void> {
+    return this.#userInput.lastOf(messages);
   }
 
   /** The run `id`, to bind functions to it. */
@@ -431,6 +468,7 @@ export class Assent {
         hidden_parameters: Boolean(options.hiddenParameters),
         claimed: promptHash && { prompt_bundle_hash: promptHash },
       }),
+      ...(options.estimate && { usage: wireUsage(options.estimate) }),
       // For `assent init`.
       ...(options.onlyReads ? { source_labels: ["only_reads"] } : {}),
     };

@@ -11,6 +11,7 @@ import type { Answer, Ledger } from "./ledger.js";
 import { failure, type Json, type Marks, mediaType, standIn, typeNames } from "./outputs.js";
 import { refuseInReplay } from "./replay.js";
 import { requestId } from "./request_id.js";
+import { type Usage, wireUsage } from "./usage.js";
 import type { CompleteRequest, EvaluateRequest, EvaluateResponse, ReasonCode } from "./wire.js";
 
 /** How many times the deadline an outcome may take: the effect is there, and a result that is withheld is worse than a late one. */
@@ -119,6 +120,7 @@ export class Execution {
   readonly #decision: Pick<CompleteRequest, "decision_id" | "seq">;
   readonly #about: { name: string; runId: string };
   readonly #since = performance.now();
+  #usage: CompleteRequest["usage"];
 
   constructor(
     ledger: Ledger,
@@ -128,6 +130,12 @@ export class Execution {
     this.#about = about;
     this.#ledger = ledger;
     this.#decision = decision;
+  }
+
+  /** Sets the actual usage, which replaces the call's reservation in budgets when the outcome is recorded. */
+  withUsage(usage: Usage | undefined): this {
+    this.#usage = usage && wireUsage(usage);
+    return this;
   }
 
   /** Runs the tool and records what came of it. Only then its result is given out. When one that only reads fails, surely nothing has happened. */
@@ -190,6 +198,7 @@ export class Execution {
       request_id: requestId(),
       ...this.#decision,
       status,
+      usage: this.#usage,
       duration_ms: Math.round(performance.now() - this.#since),
       ...(text === undefined ? {} : { output_base64: base64(text), content_type: mediaType(marks, decisionSeq) }),
     };

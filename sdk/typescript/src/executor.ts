@@ -12,7 +12,8 @@ import { canonical, Items } from "./json.js";
 import type { Ledger } from "./ledger.js";
 import { watch } from "./mutations.js";
 import { collecting, failure, type Marks, standIn, typeNames } from "./outputs.js";
-import { type Permit, permit, unstarted } from "./permit.js";
+import { type Permit, permit, recordUnstarted } from "./permit.js";
+import { tolerating, type Usage } from "./usage.js";
 import { InvalidArgument, type Snapshot } from "./values.js";
 import type { EvaluateRequest } from "./wire.js";
 
@@ -33,6 +34,8 @@ export interface Job {
   /** Whether the result reports a changed call. */
   tellModel: boolean;
   signal: AbortSignal | undefined;
+  /** Reads the actual usage from the result. */
+  meter: ((result: unknown) => Usage | undefined) | undefined;
 }
 
 /** A guarded tool while it runs. */
@@ -70,6 +73,12 @@ export function watchContexts(contexts: readonly unknown[]): void {
   if (body) body.hasMutated = watch(contexts);
 }
 
+/** Tells the enclosing tool, if any, that it makes a guarded call. */
+export function noteInnerCall(): void {
+  const outer = bodies.getStore();
+  if (outer) outer.madeCalls = true;
+}
+
 function conclude(body: Body): void {
   body.hasEnded = true;
   body.marks.mutated ||= body.hasMutated?.();
@@ -95,7 +104,7 @@ export class Executor {
   /** Runs a call if it may run, and gives out its result once it is recorded. */
   async run(job: Job): Promise<unknown> {
     const outer = bodies.getStore();
-    if (outer) outer.madeCalls = true;
+    noteInnerCall();
     job.signal?.throwIfAborted();
     const resumed = this.#held.size > 0 ? await this.#resume(job) : undefined;
     const leave = resumed ?? (await this.#permit(job));
@@ -112,7 +121,7 @@ export class Executor {
       job.signal?.throwIfAborted();
       inputs = job.inputs.restore(leave.decision.inputs);
     } catch (error) {
-      await leave.execution.complete(unstarted(leave.decision.answer), failure(error)).catch(() => undefined);
+      await recordUnstarted(leave.execution, job.request, leave.decision.answer, error);
       throw error;
     }
     let result: unknown;
@@ -146,8 +155,10 @@ export class Executor {
     }
   }
 
-  #returned({ job, execution, body }: Running, result: unknown, hasFailed: boolean): Promise<void> {
+  #returned({ job, decision, execution, body }: Running, result: unknown, hasFailed: boolean): Promise<void> {
     conclude(body);
+    // A replacement tool has another kind of result.
+    if (decision.tool === job.call.tool) tolerating(() => execution.withUsage(job.meter?.(result)));
     if (hasFailed) return execution.complete(job.onlyReads ? "failure" : "unknown", result, undefined, body.marks);
     if (this.#successes.push(identity(job)) > SUCCESSES_MAX) this.#successes.shift();
     return execution.complete("success", result, undefined, body.marks);

@@ -22,5 +22,7 @@ export type { DecisionEvent, OutcomeEvent } from "./hooks.js";
 export type { Lease, Leases, LeaseTerms } from "./leases.js";
 export type { Classification, Memory, MemoryWrite, RetrieverOptions, Withheld, WriteOptions } from "./memory.js";
 export { type Message, type Messages, type ReadOptions, type SendOptions, SigningKey } from "./messages.js";
+export type { ModelOptions, Price } from "./model_usage.js";
+export type { Usage } from "./usage.js";
 export { Recording } from "./recording.js";
 export type { GovernedCall, ReplayOptions } from "./replay.js";

@@ -94,11 +94,12 @@ export class Operations {
     noteEntry(answer.first_seq + answer.entries - 1);
   }
 
+  /** `content` is JSON data, or the exact bytes. */
   step(runId: string, step: Json, content: unknown): Promise<Json> {
     const request = {
       ...given({ ...step, subject: this.subject }),
       request_id: requestId(),
-      content_base64: encoded(content),
+      content_base64: Buffer.isBuffer(content) ? content.toString("base64") : encoded(content),
     };
     return this.ledger.post(`/v1/runs/${encodeURIComponent(runId)}/steps`, request);
   }

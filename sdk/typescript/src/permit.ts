@@ -5,6 +5,7 @@ import { decisionEvent } from "./hooks.js";
 import type { Ledger } from "./ledger.js";
 import { failure, noteEntry } from "./outputs.js";
 import { requestId } from "./request_id.js";
+import { UNUSED } from "./usage.js";
 import type { EvaluateRequest, EvaluateResponse } from "./wire.js";
 
 export interface Permit {
@@ -34,21 +35,26 @@ export async function permit(
   } catch (error) {
     const { redemption, decision_id, seq } = answer.answer;
     if (redemption?.verdict === "allow") {
-      const nothingRan = new Execution(
-        ledger,
-        { decision_id, seq },
-        { name: call.tool, runId: request.run_id ?? "" },
-      ).complete(unstarted(answer.answer), failure(error));
-      // Without this record the ledger lists the call as one that was started.
-      await nothingRan.catch(() => undefined);
+      const execution = new Execution(ledger, { decision_id, seq }, { name: call.tool, runId: request.run_id ?? "" });
+      await recordUnstarted(execution, request, answer.answer, error);
     }
     throw error;
   }
 }
 
-/** The outcome if the tool does not start. A resumed call stays suspended, because its earlier parts have run. */
-export function unstarted({ codes }: EvaluateResponse): "suspended" | "failure" {
-  return codes.some(({ name }) => name === "RESUMED") ? "suspended" : "failure";
+/**
+ * Records that the tool does not start, or the ledger would list the call as started. Its estimate is returned. A resumed call stays suspended,
+ * because its earlier parts have run.
+ */
+export async function recordUnstarted(
+  execution: Execution,
+  request: EvaluateRequest,
+  { codes }: EvaluateResponse,
+  error: unknown,
+): Promise<void> {
+  const isResumed = codes.some(({ name }) => name === "RESUMED");
+  if (request.context?.usage && !isResumed) execution.withUsage(UNUSED);
+  await execution.complete(isResumed ? "suspended" : "failure", failure(error)).catch(() => undefined);
 }
 
 /** Tells the enclosing tool and the hooks of a decision. */

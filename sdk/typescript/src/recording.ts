@@ -180,7 +180,8 @@ class Reader {
   async #step(leaf: Json): Promise<void> {
     const [{ kind, source = "" }, type = ""] = [leaf.body, reference(leaf, "step")?.content_type];
     const isOperation = type.startsWith(OPERATION_TYPE);
-    const content = await this.#payload(leaf, "step").catch(error => {
+    const payload = this.#payload(leaf, "step", kind === "user-input");
+    const content = await (kind === "user-input" ? payload.then(String) : payload).catch(error => {
       const outcome = unavailable(error);
       return isOperation ? { outcome } : null;
     });

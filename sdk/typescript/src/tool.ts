@@ -9,6 +9,7 @@ import { contextsAmong, readsMore, signalAmong } from "./frameworks.js";
 import type { Id } from "./names.js";
 import { checkOptions } from "./options.js";
 import { type Label, NAME, NAME_RULE, taintLabel } from "./taint.js";
+import { type Usage, wireUsage } from "./usage.js";
 import { InvalidArgument } from "./values.js";
 
 /** What else a call can say. */
@@ -29,9 +30,16 @@ export interface CallOptions {
   hiddenParameters?: boolean;
   /** The result reports a call that an approver or a rule changed, as that of `forModel` does. */
   tellModel?: boolean;
+  /** The usage that budgets reserve. If it is an upper bound, concurrent calls cannot exceed a budget together. */
+  estimate?: Usage | undefined;
+  /** Reads the actual usage from the result, or from the list of a generator's items. Without it, the reservation counts as used. */
+  usage?: ((result: any) => Usage | undefined) | undefined;
 }
 
-export interface ToolOptions<A extends unknown[], R> extends Pick<CallOptions, "taint" | "onlyReads" | "revive"> {
+export interface ToolOptions<A extends unknown[], R> extends Pick<
+  CallOptions,
+  "taint" | "onlyReads" | "revive" | "estimate" | "usage"
+> {
   /** What else each call says. Its labels are added to `taint`. */
   call?: (...args: A) => CallOptions;
   /** Other tools that policy may have run in this one's place, by their names. */
@@ -76,7 +84,12 @@ export function guarded(
   checkDefinition(bodies, options);
   if ("user" in options)
     throw new TypeError("an end user belongs to a call; write { call: (input, context) => ({ user }) }");
-  checkOptions(name, options, ["taint", "onlyReads", "call", "instead", "revive", "idempotencyKey"], true);
+  checkOptions(
+    name,
+    options,
+    ["taint", "onlyReads", "call", "instead", "revive", "idempotencyKey", "estimate", "usage"],
+    true,
+  );
   const constant = constantOptions(name, options);
   const call = async (receiver: unknown, args: unknown[], tellModel: boolean) => {
     const rest = args.slice(1);
@@ -90,6 +103,8 @@ export function guarded(
       signal: signalAmong(rest),
       onlyReads: constant.onlyReads,
       revive: options.revive,
+      estimate: options.estimate,
+      usage: options.usage,
       hiddenParameters: readsMore(body, receiver, rest),
       tellModel,
       ...options.call?.(...args),
@@ -127,6 +142,8 @@ function checkDefinition(bodies: Map<string, unknown>, options: ToolOptions<unkn
     }
     if (typeof body !== "function") throw new TypeError(`the tool ${name} is not a function`);
   }
+  if (options.estimate) wireUsage(options.estimate);
+  if (options.usage && typeof options.usage !== "function") throw new TypeError("usage is a function of the result");
   if (options.call && typeof options.call !== "function") {
     throw new TypeError("options of a call come from a function; write { call: input => ({ ... }) }");
   }

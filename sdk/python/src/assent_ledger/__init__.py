@@ -22,11 +22,13 @@ from .hooks import DecisionEvent, OutcomeEvent
 from .leases import Lease, Leases
 from .memory import Memory, MemoryWrite
 from .messages import Message, Messages, SigningKey
+from .model_usage import Price
 from .recording import Recording
 from .replay import GovernedCall, Replay
 from .retrieval import Withheld
 from .runs import Run
 from .started import Started
+from .wire import Usage
 
 __all__ = [
     "ApprovalStatus",
@@ -45,6 +47,7 @@ __all__ = [
     "NotDone",
     "OutcomeEvent",
     "OutcomeMissing",
+    "Price",
     "Recording",
     "Replay",
     "ReplayDifference",
@@ -58,6 +61,7 @@ __all__ = [
     "Suspended",
     "Undecided",
     "Unrecorded",
+    "Usage",
     "WaitsForApproval",
     "Withheld",
 ]

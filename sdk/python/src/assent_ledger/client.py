@@ -10,8 +10,9 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, Literal, ParamSpec, TypeVar, cast, overload
 
-from . import approvals, steps
-from .approvals import Action, Approvals, ApprovalStatus
+from . import steps
+from .approval_methods import ApprovalMethods
+from .approvals import Approvals
 from .arguments import Encoder
 from .asking import Steps
 from .changes import for_model
@@ -26,6 +27,8 @@ from .leases import Leases
 from .local import LocalNode
 from .memory import Memory
 from .messages import Messages, SigningKey
+from .model_clients import Sender, guard_client
+from .model_usage import ModelOptions, Price
 from .names import RunId, UserId, check_identity, checked_labels, checked_user, own_run_id
 from .open_runs import OpenRuns
 from .operations import Operations
@@ -39,8 +42,10 @@ from .signals import Signals, report
 from .started import Started
 from .steps import Call, Caller, Permit
 from .trust import Trust
+from .usage import checked_meter, checked_usage
+from .user_input import UserInput
 from .values import data
-from .wire import ApprovalInfo, CheckResponse, EvaluateResponse, RulingResponse
+from .wire import CheckResponse, EvaluateResponse, Usage
 
 if sys.version_info >= (3, 11):
     from typing import Unpack
@@ -51,7 +56,7 @@ P = ParamSpec("P")
 R = TypeVar("R")
 
 
-class Assent:
+class Assent(ApprovalMethods):
     """Guards tools: `Assent.from_env(environment="prod")`, or `Assent.local()`, then `@assent.tool`. Safe to share between threads."""
 
     def __init__(
@@ -78,6 +83,7 @@ class Assent:
         )
         self._guard = Guard(self._caller, self._connection, self._runs, self._approvals, self._encoder)
         self._operations = Operations(self._caller, self._connection, self._runs, self._guard.attributed)
+        self._user_input = UserInput(self._caller, self._runs)
         self.leases = Leases(self._operations)
         """Requests, delegates and revokes leases."""
         self.answer_approver = self._approvals.answer_tool()
@@ -163,6 +169,8 @@ class Assent:
         idempotency_key: Callable[..., str | None] | None = None,
         revive: Callable[[Any], Any] | None = None,
         user: Callable[..., UserId | None] | None = None,
+        estimate: Usage | Callable[..., Usage | None] | None = None,
+        usage: Callable[[Any], Usage | None] | None = None,
     ) -> Any:
         """Has each call of a function decided before it runs, and its outcome recorded before it returns.
 
@@ -174,6 +182,8 @@ class Assent:
         `idempotency_key`: a function of some of the parameters that names the effect, which then happens once.
         `revive`: rebuilds the result from its JSON in a replay, where the return annotation does not suffice.
         `user`: a function of injected or omitted parameters that names the call's end user.
+        `estimate`: the usage that budgets reserve, or a function of some of the parameters that returns it.
+        `usage`: a function of the result that returns the actual usage.
         """
         checked = checked_labels(labels)
 
@@ -181,7 +191,7 @@ class Assent:
             if isinstance(function, staticmethod | classmethod):
                 return type(function)(decorate(function.__func__))
             options = (name, leave_out, checked, only_reads, idempotency_key, self._encoder, revive, user)
-            return self._guard.guarded(Function(function, *options), raises)
+            return self._guard.guarded(Function(function, *options, estimate, usage), raises)
 
         return decorate if function is None else decorate(function)
 
@@ -269,6 +279,8 @@ class Assent:
         user: UserId | None = None,
         hidden_parameters: bool = False,
         tell_model: bool = False,
+        estimate: Usage | None = None,
+        usage: Callable[[R], Usage | None] | None = None,
     ) -> R:
         """Guards a call of a tool that is no function of yours. `run` makes it, with the JSON arguments that may run.
 
@@ -280,9 +292,9 @@ class Assent:
                 call = tool_call(tool, Call.of(tool, arguments).arguments)
                 playback = Playback.of(replay, call, return_hint(run), revive)
                 return cast(R, for_model(playback.result(), playback.notice if tell_model else ""))
-            asked, scope = self._asked(tool, arguments, idempotency_key, user, hidden_parameters, only_reads)
+            asked, scope = self._asked(tool, arguments, idempotency_key, user, hidden_parameters, estimate, only_reads)
             prepare = self._guard.given(asked, run, is_async=False)
-            job = Job(asked, scope, prepare, checked_labels(labels), only_reads)
+            job = Job(asked, scope, prepare, checked_labels(labels), only_reads, meter=checked_meter(usage))
             return cast(R, self._guard.run(job, tell_model))
 
     async def call_async(
@@ -298,6 +310,8 @@ class Assent:
         user: UserId | None = None,
         hidden_parameters: bool = False,
         tell_model: bool = False,
+        estimate: Usage | None = None,
+        usage: Callable[[R], Usage | None] | None = None,
     ) -> R:
         """`call` for an event loop."""
         with self._guard.attributed(tool):
@@ -305,9 +319,9 @@ class Assent:
                 call = tool_call(tool, Call.of(tool, arguments).arguments)
                 playback = Playback.of(replay, call, return_hint(run), revive)
                 return cast(R, for_model(await playback.result_async(), playback.notice if tell_model else ""))
-            asked, scope = self._asked(tool, arguments, idempotency_key, user, hidden_parameters, only_reads)
+            asked, scope = self._asked(tool, arguments, idempotency_key, user, hidden_parameters, estimate, only_reads)
             prepare = self._guard.given(asked, run, is_async=True)
-            job = Job(asked, scope, prepare, checked_labels(labels), only_reads)
+            job = Job(asked, scope, prepare, checked_labels(labels), only_reads, meter=checked_meter(usage))
             return cast(R, await self._guard.run_async(job, tell_model))
 
     def start(
@@ -318,10 +332,11 @@ class Assent:
         idempotency_key: str | None = None,
         user: UserId | None = None,
         hidden_parameters: bool = False,
+        estimate: Usage | None = None,
     ) -> Started:
         """Has a call decided that a framework runs itself, between one hook and another. When this returns it may run, once."""
         with self._guard.attributed(tool):
-            start = self._start(tool, arguments, idempotency_key, user, hidden_parameters)
+            start = self._start(tool, arguments, idempotency_key, user, hidden_parameters, estimate)
             leave = self._connection.do(start, undo=self._cancelled)
         return Started(leave, self._caller, self._connection)
 
@@ -333,74 +348,48 @@ class Assent:
         idempotency_key: str | None = None,
         user: UserId | None = None,
         hidden_parameters: bool = False,
+        estimate: Usage | None = None,
     ) -> Started:
         """`start` for an event loop."""
         with self._guard.attributed(tool):
-            start = self._start(tool, arguments, idempotency_key, user, hidden_parameters)
+            start = self._start(tool, arguments, idempotency_key, user, hidden_parameters, estimate)
             leave = await self._connection.do_async(start, undo=self._cancelled)
         return Started(leave, self._caller, self._connection)
 
-    def approval_status(self, approval_id: str) -> ApprovalStatus:
-        """`pending`, `approved`, `denied`, `expired` or `void`. Asking is not recorded."""
-        return self._approvals.wait(approval_id, 0)
-
-    async def approval_status_async(self, approval_id: str) -> ApprovalStatus:
-        """`approval_status` for an event loop."""
-        return await self._approvals.wait_async(approval_id, 0)
-
-    def wait_for_approval(self, approval_id: str, timeout: float | None = None) -> ApprovalStatus:
-        """`WaitsForApproval.wait` for a program that has only the approval's id."""
-        return self._approvals.wait(approval_id, timeout)
-
-    async def wait_for_approval_async(self, approval_id: str, timeout: float | None = None) -> ApprovalStatus:
-        """`wait_for_approval` for an event loop."""
-        return await self._approvals.wait_async(approval_id, timeout)
-
-    def answer(self, approval_id: str, text: str) -> None:
-        """`WaitsForApproval.answer` for a program that has only the approval's id."""
-        self._approvals.answer(approval_id, text)
-
-    async def answer_async(self, approval_id: str, text: str) -> None:
-        """`answer` for an event loop."""
-        await self._approvals.answer_async(approval_id, text)
-
-    def approvals(self) -> list[ApprovalInfo]:
-        """The calls that wait for people, for a credential of one who may answer."""
-        return self._connection.do(approvals.waiting(self._caller.patience))
-
-    async def approvals_async(self) -> list[ApprovalInfo]:
-        """`approvals` for an event loop."""
-        return await self._connection.do_async(approvals.waiting(self._caller.patience))
-
-    def resolve(
+    def guard_model(
         self,
-        approval_id: str,
-        action: Action,
+        client: R,
         *,
-        arguments: Mapping[str, object] | None = None,
-        because: str = "",
-        tell_agent: str = "",
-    ) -> RulingResponse:
-        """Answers for a call that waits, in the name of the person whose credential this is. With `modify` it runs with `arguments`.
+        tool: str = "call_model",
+        prices: Mapping[str, Price] | None = None,
+        max_output_tokens: int | None = None,
+        extra_input_tokens: int = 1024,
+        record: bool = False,
+    ) -> R:
+        """Makes each request of an OpenAI or Anthropic client a call of `tool`, which reserves and settles its usage. Returns the client.
 
-        With `deny` the agent reads `tell_agent`. It reads `because` only with `request-more-info`, where that is the question.
+        `prices`: by model; without them, only tokens are charged. `max_output_tokens`: the limit for requests that set none.
+        `extra_input_tokens`: reserved for input that is not in the request. `record`: prompts and answers are recorded too.
         """
-        return self._connection.do(
-            approvals.resolve(approval_id, action, arguments, because, tell_agent, self._caller.patience)
-        )
+        options = ModelOptions(tool, prices, max_output_tokens, extra_input_tokens, record)
+        guard_client(client, Sender(options, self.start, self.start_async, self._connection))
+        return client
 
-    async def resolve_async(
-        self,
-        approval_id: str,
-        action: Action,
-        *,
-        arguments: Mapping[str, object] | None = None,
-        because: str = "",
-        tell_agent: str = "",
-    ) -> RulingResponse:
-        """`resolve` for an event loop."""
-        steps = approvals.resolve(approval_id, action, arguments, because, tell_agent, self._caller.patience)
-        return await self._connection.do_async(steps)
+    def user_input(self, text: str) -> None:
+        """Records what the user wrote in the current run, for `said` in conditions. Never pass text from a model or a tool."""
+        self._connection.do(self._user_input.text(text))
+
+    async def user_input_async(self, text: str) -> None:
+        """`user_input` for an event loop."""
+        await self._connection.do_async(self._user_input.text(text))
+
+    def user_input_from(self, messages: Sequence[object]) -> None:
+        """`user_input` for a framework's hook: records the last message if it is the user's, except inside a guarded tool."""
+        self._connection.do(self._user_input.last_of(messages))
+
+    async def user_input_from_async(self, messages: Sequence[object]) -> None:
+        """`user_input_from` for an event loop."""
+        await self._connection.do_async(self._user_input.last_of(messages))
 
     def evaluate(
         self,
@@ -461,10 +450,12 @@ class Assent:
         key: str | None,
         user: UserId | None,
         hides: bool,
+        estimate: Usage | None,
         only_reads: bool = False,
     ) -> tuple[Call, Scope]:
         scope = self._runs.scope_of_call(tool).for_user(checked_user(user))
-        return replace(Call.of(tool, arguments).within(scope, key, only_reads), hidden_parameters=hides), scope
+        call = Call.of(tool, arguments).within(scope, key, only_reads)
+        return replace(call, hidden_parameters=hides, estimate=checked_usage(estimate)), scope
 
     def _predicted(self, tool: str, arguments: Mapping[str, object], key: str | None, user: UserId | None) -> Call:
         """A call that does not run, with the arguments that the guarded function of this name would send."""
@@ -481,10 +472,16 @@ class Assent:
         return cast(EvaluateResponse, slot.decision)
 
     def _start(
-        self, tool: str, arguments: Mapping[str, object], key: str | None, user: UserId | None, hides: bool
+        self,
+        tool: str,
+        arguments: Mapping[str, object],
+        key: str | None,
+        user: UserId | None,
+        hides: bool,
+        estimate: Usage | None,
     ) -> Steps[Permit[Call]]:
         refuse_in_replay(tool, "after `start` the framework would run the tool; guard it with `tool` or `call`")
-        asked, scope = self._asked(tool, arguments, key, user, hides)
+        asked, scope = self._asked(tool, arguments, key, user, hides, estimate)
         if scope.body:
             scope.body.made_calls = True
         return steps.permit(self._caller, asked, steps.same_tool(asked))

@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator, Callable, Collection, Coroutine, Iter
 from typing import Any, ParamSpec, Protocol, TypedDict, TypeVar, overload
 
 from .names import UserId
+from .wire import Usage
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -21,6 +22,8 @@ class ToolOptions(TypedDict, total=False):
     idempotency_key: Callable[..., str | None] | None
     revive: Callable[[Any], Any] | None
     user: Callable[..., UserId | None] | None
+    estimate: Usage | Callable[..., Usage | None] | None
+    usage: Callable[[Any], Usage | None] | None
 
 
 class Telling(Protocol):

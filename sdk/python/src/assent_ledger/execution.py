@@ -24,6 +24,8 @@ from .open_runs import OpenRuns
 from .outputs import Items, Marks, failure
 from .scope import Body, Holder, Scope
 from .steps import Call, Caller, NotSuspended, Permit, Status, about_run, cancelled, check, complete, permit, status_of
+from .usage import measured
+from .wire import Usage
 
 PAUSE_SECONDS_MAX = 3600
 """How long an approved call can be resumed if the ledger cannot suspend it: as long as an approval is valid by default."""
@@ -52,6 +54,8 @@ class Job:
     """See `Marks.is_annotated`."""
     shared: Sequence[object] = ()
     """See `Function.shared`."""
+    meter: Callable[[Any], Usage | None] | None = None
+    """Reads the actual usage from the result."""
 
     @property
     def identity(self) -> str:
@@ -89,14 +93,17 @@ class Execution:
     def _refused(self, error: ArgumentChanged) -> Steps[None]:
         # `Unrecorded` would tell the model that the tool was called.
         with suppress(Unrecorded):
-            yield from self._record(self.leave.unstarted, failure(error), again=not self._executor.runs.strict)
+            again = not self._executor.runs.strict
+            yield from self._record(self.leave.unstarted, failure(error), again=again, usage=self.leave.refund)
         raise error
 
     def returned(self, result: object) -> Steps[None]:
         """Reads the result now. If that is interrupted, the execution has not ended, and the interrupt is its outcome."""
         if any(map(awaits_user, self._contexts)):
             return self._suspended(self._record("suspended", result, self.job.labels), self.job.labels)
-        return self._record(status_of(result, self.job.only_reads), result, self.job.labels)
+        # A replacement tool has another kind of result.
+        usage = measured(self.job.meter, result) if self.leave.tool == self.job.call.tool else None
+        return self._record(status_of(result, self.job.only_reads), result, self.job.labels, usage=usage)
 
     def raised(self, error: BaseException) -> Steps[None]:
         """Nobody knows how far a tool came that raised, unless it says so itself, only reads, or will be run again after a pause."""
@@ -149,13 +156,20 @@ class Execution:
             except Undecided as error:
                 raise Unrecorded(f"{error.message} ({error.code})") from error
 
-    def _record(self, status: Status, output: object, labels: tuple[str, ...] = (), again: bool = False) -> Steps[None]:
+    def _record(
+        self,
+        status: Status,
+        output: object,
+        labels: tuple[str, ...] = (),
+        again: bool = False,
+        usage: Usage | None = None,
+    ) -> Steps[None]:
         marks = replace(
             self.items.marks() if self.items else Marks(), form=self.form, again=again, inner=self.body.entries
         )
         marks.is_annotated = self.job.is_annotated and status == "success"
         marks.mutated = self._shared.has_changed()
-        steps = complete(self._executor.caller, self.leave, status, output, labels, marks)
+        steps = complete(self._executor.caller, self.leave, status, output, labels, marks, usage)
         self.has_ended = True
         self.binding.end()
         if status == "success":

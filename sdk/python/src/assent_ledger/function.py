@@ -16,7 +16,9 @@ from .frameworks import is_config, is_context, is_hidden, is_injected
 from .interrupts import ordinary, tolerated
 from .names import NAME, NAME_RULE, UserId, checked_user
 from .rebuild import return_hint
+from .usage import checked_meter, checked_usage
 from .values import PLAIN, data, typed
+from .wire import Usage
 
 PLAIN_VALUES = (str, int, float, bool, list, dict, type(None))
 
@@ -35,6 +37,8 @@ class Function:
         encoder: Encoder,
         revive: Callable[[Any], Any] | None = None,
         user: Callable[..., UserId | None] | None = None,
+        estimate: Usage | Callable[..., Usage | None] | None = None,
+        usage: Callable[[Any], Usage | None] | None = None,
     ) -> None:
         if revive is not None and not callable(revive):
             raise TypeError("revive is a function that rebuilds a result from its JSON")
@@ -71,6 +75,9 @@ class Function:
         self._key, self._user = idempotency_key, user
         self._key_parameters = self._parameters_of("idempotency_key", idempotency_key, "order: order")
         self._user_parameters = self._parameters_of("user", user, "context: context.user_id")
+        self.meter = checked_meter(usage)
+        self._estimate = estimate if callable(estimate) else checked_usage(estimate)
+        self._estimate_parameters = self._parameters_of("estimate", estimate, "") if callable(estimate) else []
         if not NAME.fullmatch(self.name):
             raise ValueError(f"{self.name!r} cannot name a tool; give a `name` of {NAME_RULE}")
 
@@ -111,6 +118,12 @@ class Function:
             return None
         key = self._key(**self._values_of(self._key_parameters, bound))
         return None if key is None else str(key)
+
+    def estimate(self, bound: BoundArguments) -> Usage | None:
+        """The usage that a call reserves."""
+        if not callable(self._estimate):
+            return self._estimate
+        return checked_usage(self._estimate(**self._values_of(self._estimate_parameters, bound)))
 
     def bound(self, args: Sequence[Any], named: Mapping[str, Any]) -> BoundArguments:
         """The parameters with what a caller gives for them."""

@@ -356,7 +356,7 @@ class Guard:
         values = function.arguments(bound)
         fingerprints = {name: self._encoder.fingerprint(value) for name, value in values.items()}
         asked = Call(function.name, function.json(values)).within(scope, key, function.only_reads)
-        asked = replace(asked, hidden_parameters=function.hides_parameters(bound))
+        asked = replace(asked, hidden_parameters=function.hides_parameters(bound), estimate=function.estimate(bound))
 
         def changed(call: Call) -> str | None:
             for name, value in values.items() if call.tool == asked.tool else ():
@@ -375,7 +375,7 @@ class Guard:
             return functools.partial(other.function, *now.args, **now.kwargs)
 
         job = Job(asked, scope, prepare, function.labels, function.only_reads, changed, function.is_lazy)
-        return replace(job, is_annotated=function.is_annotated, shared=function.shared(bound))
+        return replace(job, is_annotated=function.is_annotated, shared=function.shared(bound), meter=function.meter)
 
     def _instead(self, call: Call, is_async: bool, yields: bool) -> Function:
         """The guarded function that the policy has run in another tool's place."""

@@ -196,7 +196,8 @@ class Reader:
         body, media_type = leaf["body"], (reference(leaf, "step") or {}).get("content_type", "")
         is_operation = media_type.partition(";")[0] == OPERATION_TYPE
         try:
-            content = yield from self._payload(leaf, "step")
+            content = yield from self._payload(leaf, "step", exact=body["kind"] == "user-input")
+            content = content.decode(errors="replace") if isinstance(content, bytes) else content
         except Unavailable as error:
             content = {"arguments": None, "outcome": error.outcome} if is_operation else None
         if media_type == MODEL_TYPE:

@@ -24,6 +24,7 @@ from .names import label
 from .outputs import Marks, failure, recorded
 from .scope import SCOPE, Body, Scope
 from .trust import Trust
+from .usage import UNUSED
 from .values import data, digest
 from .wire import (
     CallContext,
@@ -33,6 +34,7 @@ from .wire import (
     EvaluateResponse,
     RedeemRequest,
     RulingResponse,
+    Usage,
 )
 
 T = TypeVar("T")
@@ -60,6 +62,7 @@ class Call:
     """The guarded tool that makes the call."""
     user: str = ""
     hidden_parameters: bool = False
+    estimate: Usage | None = None
 
     def within(self, scope: Scope, idempotency_key: str | None, only_reads: bool = False) -> Call:
         """With the run, the end user and the labels of a scope."""
@@ -130,6 +133,8 @@ class Permit(Generic[T]):
     """See `changes.notice_of`."""
     unstarted: Status = "failure"
     """The outcome if the tool does not start. A resumed call stays suspended, because its earlier parts have run."""
+    refund: Usage | None = None
+    """The usage if the tool does not start, which returns its estimate."""
 
 
 def envelope(caller: Caller, call: Call) -> EvaluateRequest:
@@ -156,6 +161,8 @@ def question(caller: Caller, call: Call) -> EvaluateRequest:
         context["on_behalf_of"] = list(call.on_behalf_of)
     if call.idempotency_key:
         context["tool_idempotency_key"] = call.idempotency_key
+    if call.estimate:
+        context["usage"] = call.estimate
     if call.user:
         context["end_user"] = call.user
     if call.hidden_parameters:
@@ -228,6 +235,7 @@ def permit(caller: Caller, call: Call, prepare: Callable[[Call], T]) -> Steps[Pe
     where = (decision.get("decision_id", ""), decision.get("seq", 0))
     codes = {code.get("name") for code in decision.get("codes", [])}
     unstarted: Status = "suspended" if "RESUMED" in codes else "failure"
+    refund = UNUSED if call.estimate and unstarted == "failure" else None
     leave = Permit(*where, time.monotonic(), None, decision.get("run_id", ""))
     try:
         announce(caller, asked, decision)
@@ -242,12 +250,14 @@ def permit(caller: Caller, call: Call, prepare: Callable[[Call], T]) -> Steps[Pe
         if redeemed and redeemed.get("verdict") == "allow" and not isinstance(error, GeneratorExit):
             # Nothing has run. Where this cannot be recorded either, the call stays among those without an outcome.
             with suppress(Unrecorded):
-                yield from complete(caller, replace(leave, tool=call.tool), unstarted, failure(error))
+                yield from complete(caller, replace(leave, tool=call.tool), unstarted, failure(error), usage=refund)
         raise
     if redeemed is None:
         yield from redeem(caller, call, decision)
     where, notice = (decision["decision_id"], decision["seq"]), notice_of(asked.tool, asked.arguments, decision)
-    return Permit(*where, time.monotonic(), run, leave.run_id, "APPROVED" in codes, call.tool, notice, unstarted)
+    return Permit(
+        *where, time.monotonic(), run, leave.run_id, "APPROVED" in codes, call.tool, notice, unstarted, refund
+    )
 
 
 def allowed(call: Call, decision: EvaluateResponse) -> Call:
@@ -321,9 +331,10 @@ def complete(
     output: object,
     labels: Sequence[str] = (),
     marks: Marks | None = None,
+    usage: Usage | None = None,
 ) -> Steps[None]:
     """Records the outcome before the caller may see it. The output is read now, before the first step."""
-    return record(caller, permit, status, labels, *recorded(output, marks or Marks()))
+    return record(caller, permit, status, labels, *recorded(output, marks or Marks()), usage)
 
 
 class NotSuspended(Unrecorded):
@@ -331,7 +342,13 @@ class NotSuspended(Unrecorded):
 
 
 def record(
-    caller: Caller, permit: Permit[Any], status: Status, labels: Sequence[str], said: str, marks: Marks
+    caller: Caller,
+    permit: Permit[Any],
+    status: Status,
+    labels: Sequence[str],
+    said: str,
+    marks: Marks,
+    usage: Usage | None = None,
 ) -> Steps[None]:
     request: CompleteRequest = {
         "decision_id": permit.decision_id,
@@ -341,6 +358,8 @@ def record(
         "duration_ms": int((time.monotonic() - permit.since) * 1000),
         "taint": [label(text) for text in labels],
     }
+    if usage:
+        request["usage"] = usage
     try:
         try:
             answer = yield from report(caller, request, said)
@@ -365,7 +384,7 @@ def record(
 
 def cancelled(caller: Caller, permit: Permit[Any]) -> Steps[None]:
     """Records that a call was redeemed for a caller who no longer waited for it."""
-    return complete(caller, permit, permit.unstarted, {"error": CANCELLED})
+    return complete(caller, permit, permit.unstarted, {"error": CANCELLED}, usage=permit.refund)
 
 
 def status_of(result: object, only_reads: bool = False) -> Status:
