@@ -39,6 +39,15 @@ class Node(DevNode):
         given: dict[str, Any] = {"config": self.config, "http_api": self.http_api, "token_file": token, **more}
         return Assent.from_env("prod", **given)
 
+    def under(self, environment: str, policy: str, **more: Any) -> Assent:
+        """The agent's client under another policy."""
+        file = self.folder / f"{environment}.yaml"
+        if not file.exists():
+            file.write_text(policy)
+            self.run("policy", "activate", file, "--tenant", "desk", "--environment", environment)
+        token = self.folder / "agent.token"
+        return Assent.from_env(environment, config=self.config, http_api=self.http_api, token_file=token, **more)
+
     def approve(self, **inputs: object) -> None:
         """Alice agrees to the call with these arguments, which waits."""
         waiting = self.run("approval", "list", "--status", "pending", token="approver.token")
@@ -54,6 +63,20 @@ class Node(DevNode):
         if count:
             until(f"{count} outcomes", lambda: len(self.outcomes(run_id)) >= count)
         return [outcome["leaf"]["body"]["status"] for outcome in self.outcomes(run_id)]
+
+    def used(self, run_id: str, count: int = 1) -> list[tuple[Any, ...]]:
+        """Each outcome's status, with its tokens and cost if they are known, once there are `count`."""
+        outcomes = until(f"{count} outcomes", lambda: len(found := self.outcomes(run_id)) >= count and found)
+        bodies = [outcome["leaf"]["body"] for outcome in outcomes]
+        units = ("tokens", "cost_micro_usd")
+        return [(body["status"], *(int(body["usage"][unit]) for unit in units if "usage" in body)) for body in bodies]
+
+    def reserved(self, run_id: str) -> list[tuple[int, ...]]:
+        """The tokens and cost that each decision of `spender` has reserved."""
+        decisions = self.run("entries", "--run", run_id, "--type", "dare.policy.decision", "--tenant", "desk")
+        lists = [decision["leaf"]["body"]["effects"]["reserved"] for decision in decisions]
+        amounts = [{each["budget"].split("|")[1]: int(each["amount"]) for each in reserved} for reserved in lists]
+        return [(each["tokens"], each["cost"]) for each in amounts]
 
 
 @pytest.fixture(scope="session")
@@ -72,6 +95,14 @@ def run_name() -> str:
 def assent(node: Node, run_name: str) -> Iterator[Assent]:
     """In a run of the test's own: denials add up over a run."""
     assent = node.assent()
+    with assent.run(run_name):
+        yield assent
+
+
+@pytest.fixture
+def spender(node: Node, run_name: str) -> Iterator[Assent]:
+    """In a run with budgets."""
+    assent = node.under("spend", POLICY.with_name("spend.yaml").read_text(), strict=True)
     with assent.run(run_name):
         yield assent
 

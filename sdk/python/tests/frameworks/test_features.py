@@ -64,3 +64,10 @@ def test_a_langgraph_agent_is_replayed_and_a_change_is_named(office: dict[str, s
     assert "differs at call 2" in difference and difference.endswith("different amount")
     assert recorded == '  recorded: pay_invoice {"amount": 700.0, "invoice_id": "I-1"}'
     assert replayed == '  replayed: pay_invoice {"amount": 800.0, "invoice_id": "I-1"}'
+
+
+@pytest.mark.skipif(FRAMEWORKS.name.endswith("-oldest"), reason="the middleware is written for the newest version")
+def test_langchain_records_only_the_users_messages(office: dict[str, str], tmp_path: Path) -> None:
+    script, task = Path(__file__).with_name("langchain_user_input.py"), "Pay invoice I-1 over 5."
+    printed = output("langchain", script, task, **office, PYTHONPATH=str(EXAMPLES), HOME=str(tmp_path))
+    assert printed.splitlines()[-1] == "['first', 'second']"
