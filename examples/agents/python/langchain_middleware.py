@@ -39,6 +39,16 @@ class Guard(AgentMiddleware):
             return ToolMessage(no.for_model(), tool_call_id=call["id"], status="error")
 
 
+class UserInput(AgentMiddleware):
+    """Records the user's message for `said` in conditions. Give it only to the agent that the user talks to."""
+
+    def before_agent(self, state: Any, runtime: Any) -> None:
+        assent.user_input_from(state["messages"])
+
+    async def abefore_agent(self, state: Any, runtime: Any) -> None:
+        await assent.user_input_from_async(state["messages"])
+
+
 def changed(request: ToolCallRequest, args: dict[str, Any]) -> ToolCallRequest:
     """With the arguments that may run."""
     return request.override(tool_call={**request.tool_call, "args": args})

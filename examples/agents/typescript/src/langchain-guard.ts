@@ -26,3 +26,7 @@ export const guard = (assent: Assent) =>
       }
     },
   });
+
+/** Records the user's message for `said` in conditions. Give it only to the agent that the user talks to. */
+export const userInput = (assent: Assent) =>
+  createMiddleware({ name: "AssentUserInput", beforeAgent: state => assent.userInputFrom(state.messages) });

@@ -12,7 +12,7 @@ import * as langchain from "langchain";
 import { z } from "zod";
 import { TestNode } from "../../../../sdk/typescript/test/support/node.js";
 import { scripted as aiSdkModel } from "../build/scripted/ai-sdk.js";
-import { guard } from "../build/langchain-guard.js";
+import { guard, userInput } from "../build/langchain-guard.js";
 import { Scripted as LangChainModel } from "../build/scripted/langchain.js";
 import { scripted as openaiModel } from "../build/scripted/openai-agents.js";
 
@@ -105,4 +105,16 @@ test("langchain: a stream that is read outside keeps its run, and a pause leaves
   }
   assert.match(JSON.stringify(last), /The invoice is paid/);
   assert.deepEqual(await node.statuses("streamed"), ["suspended", "success"]);
+});
+
+test("langchain: only the user's message is recorded, and not a subagent's prompt", async () => {
+  const assent = node.client();
+  const subagent = langchain.createAgent({ model: new LangChainModel(), tools: [], middleware: [userInput(assent)] });
+  const pay = async ({ amount }) => {
+    await subagent.invoke({ messages: [{ role: "user", content: "a parent's prompt" }] });
+    return `paid ${amount}`;
+  };
+  await assent.run("words", () => FRAMEWORKS.langchain(pay, [userInput(assent), guard(assent)]));
+  const { steps } = await assent.recording("words");
+  assert.deepEqual([steps.map(({ content }) => content), await node.statuses("words")], [[prompt], ["success"]]);
 });
