@@ -262,18 +262,13 @@ def guard_client(client: Any, sender: Sender) -> None:
     def refuse_websocket(*_: Any, **__: Any) -> None:
         raise unmetered("a WebSocket")
 
-    def prepare_options(self: Any, options: Any) -> Any:
-        if str(options.url).startswith(("ws:", "wss:")):
-            refuse_websocket()
-        return base._prepare_options(self, options)
-
     is_async = inspect.iscoroutinefunction(base.request)
     guarded = send_async if is_async else send
     members: dict[str, object] = {
         "_assent_sender": sender,
         "request": request_async if is_async else request,
-        "_prepare_options": prepare_options,
-        "_configure_realtime": refuse_websocket,
+        # Every `connect` calls this for its URL.
+        "_websocket_query_params": refuse_websocket,
     }
     if hasattr(base, "_send_request"):
         # With X.509 authentication, OpenAI sends through another HTTP client than `_client`.
