@@ -135,3 +135,37 @@ def test_an_approver_sees_counts_and_changes_but_no_source(visit: Visit, dunmore
     expect(page.get_by_role("group", name="Sections").get_by_role("button")).to_have_text(["Rules", "History"])
     button(page, "History").click()
     expect(page.get_by_text("Your role cannot read this source")).to_be_visible()
+
+
+REFUNDS = """form: short
+tools:
+  - {name: look, remember: [{fact: order, key: args.id}]}
+  - refund
+budgets:
+  - {id: customers, scope: tenant, match: {tool: refund}, key: args.customer, amount: args.amount, limit: 100,
+     rolling: 24h, exceeded: escalate}
+rules:
+  - {tool: look, decision: allow}
+  - {tool: refund, decision: allow, condition: args.order in facts.order}
+"""
+
+
+def test_a_customers_budget_is_shown_and_explains_an_approval(visit: Visit, tenant: Tenant, tmp_path: Path) -> None:
+    activate(tenant, tmp_path / "policy.yaml", REFUNDS)
+    tenant.call("look", {"id": "<b>A1</b>"})
+    tenant.call("refund", {"order": "<b>A1</b>", "customer": "lena", "amount": 42.5})
+    page = visit(tenant, "auditor", "/policy?tab=budgets")
+    row = page.get_by_role("row").filter(has_text="customers")
+    expect(row).to_contain_text("Enter the key")
+    page.get_by_label("Key", exact=True).fill("lena")
+    page.keyboard.press("Enter")
+    expect(row).to_contain_text("57.5")
+    assert "lena" not in page.url
+    assert_accessible(page)
+    page.get_by_label("Key", exact=True).fill("otto")
+    expect(row).not_to_contain_text("57.5")
+
+    approval = tenant.ask("refund", {"order": "<b>A1</b>", "customer": "lena", "amount": 60})
+    request = visit(tenant, "approver", f"/approvals/{approval}").get_by_role("article")
+    expect(request).to_contain_text("has 57.5 left of 100")
+    expect(request).to_contain_text('order["<b>A1</b>"] (entry ')

@@ -40,6 +40,8 @@ const ENTRY_NAMES = {
 const PAYLOAD_NAMES = new Map([
   ["input", "Arguments"],
   ["end_user", "End user, as the agent claims"],
+  ["facts", "Facts that the decision relied on"],
+  ["policy_detail", "Explanation by the policy"],
   ["modified", "Arguments as an approver changed them"],
   ["replacement", "Arguments that run instead"],
   ["justification", "Approver's reason"],

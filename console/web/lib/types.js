@@ -132,6 +132,8 @@
  * @property {boolean} may_approve
  * @property {boolean} may_withdraw
  * @property {string | null} why_not
+ * @property {{ fact: string, key: string | null, seq: number }[]} facts what the decision relied on
+ * @property {string[]} reasons of budgets and Rego
  */
 
 /** @typedef {Approval & ApprovalContext} ApprovalDetail */

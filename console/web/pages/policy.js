@@ -14,6 +14,7 @@ import { html, useState } from "../lib/preact.js";
 import { useQuery } from "../lib/router.js";
 import { currentTenant } from "../lib/session.js";
 import { Store, useStore } from "../lib/store.js";
+import { Budgets } from "./policy/budgets.js";
 import { DraftTab } from "./policy/draft.js";
 import { History } from "./policy/history.js";
 import { Actor } from "./policy/parts.js";
@@ -36,6 +37,7 @@ const isAuthor = ({ can }) => can.payloads || can.activate;
 /** @type {{ value: string, label: string, view: unknown, allowed: (session: Session) => unknown }[]} */
 const TABS = [
   { value: "rules", label: "Rules", view: Rules, allowed: () => true },
+  { value: "budgets", label: "Budgets", view: Budgets, allowed: ({ can }) => can.payloads },
   { value: "source", label: "Source", view: Source, allowed: ({ can }) => can.payloads },
   { value: "history", label: "History", view: History, allowed: () => true },
   { value: "playground", label: "Playground", view: Playground, allowed: isAuthor },

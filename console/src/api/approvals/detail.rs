@@ -42,6 +42,9 @@ pub struct Detail {
     question: Option<String>,
     answer: Option<String>,
     binding: String,
+    /// What the decision relied on, and the reasons of budgets and Rego.
+    facts: Vec<Value>,
+    reasons: Vec<String>,
     seq: Option<u64>,
     requested: Option<String>,
     rules: Vec<Value>,
@@ -105,6 +108,8 @@ pub async fn show(person: Person, Path(id): Path<String>, Query(query): Query<Te
         question: present(info.question.clone()),
         answer: present(info.answer.clone()),
         binding: binding(&info),
+        facts: info.facts.iter().map(|read| json!({"fact": read.fact, "key": read.key, "seq": read.seq})).collect(),
+        reasons: info.reasons.clone(),
         rules: rules.map(|id| json!({"id": id, "description": reason(id)})).collect(),
         codes: opened.map(|call| code_names(&call.decision.codes)).unwrap_or_default(),
         seq: opened.map(|call| call.seq),

@@ -2,6 +2,7 @@
 
 mod activate;
 mod active;
+mod budgets;
 mod draft;
 pub(super) mod history;
 mod state;
@@ -20,6 +21,7 @@ pub fn routes(histories: Arc<Histories>) -> Router<App> {
     Router::new()
         .route("/api/policy", get(active::overview))
         .route("/api/policy/changes/{change}", get(active::change))
+        .route("/api/policy/budgets", post(budgets::list))
         .route("/api/policy/check", post(draft::check))
         .route("/api/policy/explain", post(draft::explain))
         .route("/api/policy/preview", post(draft::preview))

@@ -26,6 +26,13 @@ const BINDINGS = { "end-user": "This call, for this end user only", run: "This c
 /** @param {string[]} names */
 const lines = names => names.map(name => html`<div><${Text} value=${name} /></div>`);
 
+/** @param {Detail["facts"][number]} reference */
+function factText({ fact, key, seq }) {
+  if (fact && key === null) return `${fact} (all rows)`;
+  const name = key ? `${fact}[${JSON.stringify(key)}]` : fact || "the user's words";
+  return `${name} (${seq ? `entry ${seq}` : "absent"})`;
+}
+
 /**
  * Who asks, why the call waits, and the run's taint.
  * @param {{ approval: Detail, session: Session }} props
@@ -58,6 +65,8 @@ export function Circumstances({ approval, session }) {
         approval.status === "pending" ? "Why it waits" : "Why it waited",
         rules.length ? reasons : html`<${Text} value=${codes.join(", ")} mono />`,
       ],
+      approval.reasons.length > 0 && ["Reasons", lines(approval.reasons.map(sentence))],
+      approval.facts.length > 0 && ["Relied on", lines(approval.facts.map(factText))],
       run_id && [
         "Run",
         html`<div class="row">
