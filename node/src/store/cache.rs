@@ -12,6 +12,8 @@ const HALF_BYTES_MAX: usize = 16 << 20;
 const KEY_BYTES: usize = 2 * size_of::<(StateKey, Cached)>() + 64;
 /// How many times as large as its encoding a record's texts and lists are in memory.
 const ENCODING_FACTOR: usize = 2;
+/// The same for facts, which keep their JSON parsed too.
+const FACTS_ENCODING_FACTOR: usize = 8;
 
 /// A record or its absence, and its bytes in memory.
 type Cached = (Option<Arc<Record>>, usize);
@@ -42,9 +44,10 @@ impl RecordCache {
 
     /// Keeps a record, also if the cache is full.
     pub(super) fn insert(&mut self, key: StateKey, record: Option<Arc<Record>>) {
-        let bytes = record
-            .as_ref()
-            .map_or(0, |record| size_of::<Record>() + ENCODING_FACTOR * self.scratch.anew(|w| record.write(w)).len());
+        let bytes = record.as_deref().map_or(0, |record| {
+            let factor = if matches!(record, Record::Facts(_)) { FACTS_ENCODING_FACTOR } else { ENCODING_FACTOR };
+            size_of::<Record>() + factor * self.scratch.anew(|w| record.write(w)).len()
+        });
         self.put(key, (record, KEY_BYTES + bytes));
     }
 
