@@ -1,5 +1,6 @@
 //! Invariant: a tenant's own auditor gets complete answers about calls, policy changes and a person's payloads, or is told what is missing.
 
+mod budgets;
 mod calls;
 mod erasure;
 mod history;

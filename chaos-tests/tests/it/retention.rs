@@ -70,8 +70,9 @@ fn notes() -> Value {
     json!({"environment": "prod", "namespace": "notes", "subject": "agent-1"})
 }
 
-/// Creates a tenant with a class of one day. Returns the payloads of its bundle, a memory value and a waiting call, and that call's approval.
-async fn live_data(play: &mut Play<'_>, node: &Node) -> ([(u64, Hash); 3], Value) {
+/// Creates a tenant with a class of one day. Returns the payloads of its bundle, a memory value, a user's message and a waiting call, and that
+/// call's approval.
+async fn live_data(play: &mut Play<'_>, node: &Node) -> ([(u64, Hash); 4], Value) {
     play.people().await;
     play.ok("Control.SetRetention", "operator", json!({"tenant": play.own(), "days": 1})).await;
     let source = BUNDLE.replace("7200", "500000").replace("expires_seconds: 600", "expires_seconds: 500000");
@@ -82,10 +83,13 @@ async fn live_data(play: &mut Play<'_>, node: &Node) -> ([(u64, Hash); 3], Value
     play.ok("Admin.ActivateBundle", "admin", active).await;
     let write = json!({"act": notes(), "key": "k", "value": {"a": "remembered"}, "ttl_seconds": 500_000});
     let value = play.ruled("Memory.Write", "agents", write, "allow").await;
+    let message = json!({"run_id": "waits", "subject": "agent-1", "kind": "user-input", "content": "mail ann"});
+    play.ok("Runs.RecordStep", "agents", message).await;
+    let message = json!(node.store().newest_tenant_entries(&tenant, 1).unwrap()[0].0);
     let waiting =
         play.ruled("Ledger.Evaluate", "agents", in_run("waits", "mail.send", json!({"to": "ann"})), "escalate").await;
     (
-        [&bundle, &value["seq"], &waiting["seq"]].map(|seq| payload_at(node, seq)),
+        [&bundle, &value["seq"], &message, &waiting["seq"]].map(|seq| payload_at(node, seq)),
         waiting["terms"]["approval_id"].clone(),
     )
 }
@@ -129,10 +133,10 @@ async fn expiry_spares_what_is_live_held_or_of_another_class() {
     assert!(!is_closed("busy") && !is_closed("waits"));
     assert!(live.into_iter().all(is_expired) && !is_expired(held) && !is_expired(long));
     until("the keys to be destroyed", || !has_key(early) && !has_key(late)).await;
-    assert_eq!((live.map(has_key), has_key(held), has_key(long)), ([true; 3], true, true));
+    assert_eq!((live.map(has_key), has_key(held), has_key(long)), ([true; 4], true, true));
     let is_listed =
         |(seq, _): (u64, Hash)| node.store().lister(None).unwrap().leaves(&[Seq(seq)], None).unwrap()[0].1.is_some();
-    assert_eq!((live.map(is_listed), is_listed(held), is_listed(early)), ([true; 3], true, false));
+    assert_eq!((live.map(is_listed), is_listed(held), is_listed(early)), ([true; 4], true, false));
     let hash = node.store().leaf_hash_at(Seq(early.0)).unwrap().unwrap().to_string();
     let operator = real.cluster.client().unwrap();
     let has_expired = async |hash: &str| operator.has_expired(early.0, hash, Deadline::after(CALL_MAX)).await.unwrap();

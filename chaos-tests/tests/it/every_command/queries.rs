@@ -33,6 +33,10 @@ pub async fn queries(play: &mut Play<'_>) {
         json!({"approval_id": play.ok("State.Approvals", "monitor", json!({})).await["approvals"][0]["approval_id"]});
     assert!(play.ok("Query.ApprovalPolicy", "approver", approval.clone()).await["tool"].is_string());
     play.refused("Query.ApprovalPolicy", "monitor", approval, "FORBIDDEN").await;
+    let budgets = json!({"environment": "prod", "key": "ann"});
+    assert_eq!(play.ok("Query.Budgets", "auditor", budgets.clone()).await["budgets"], json!([]));
+    play.refused("Query.Budgets", "monitor", budgets, "FORBIDDEN").await;
+    play.refused("Query.Budgets", "auditor", json!({}), "MALFORMED").await;
     messages(play).await;
     for list in ["Runs", "ActiveBundles", "Leases", "Intents", "Principals", "KillSwitches", "Signals", "Tenants"] {
         play.ok(&format!("State.{list}"), "monitor", json!({})).await;

@@ -26,6 +26,7 @@ pub async fn runs(play: &mut Play<'_>) {
     play.ok("Runs.AttachTaint", "agents", json!({"run_id": "run/1", "subject": "agent-1", "labels": labels})).await;
     play.ok("Runs.AttachTaint", "admin", json!({"run_id": "run/1", "labels": [label("rag", "handbook")]})).await;
     for (kind, source, content) in [
+        ("user-input", "", json!("read the handbook")),
         ("retrieval", "handbook", json!([{"id": "doc-1"}])),
         ("model-output", "model-7", json!({"text": "use crm.read"})),
         ("final-output", "", json!("done")),
