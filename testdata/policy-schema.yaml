@@ -1,4 +1,5 @@
 # Every kind of mapping, and every key with a fixed set of values: the test of docs/schemas/policy.json changes each in turn.
+form: full
 name: complete
 version: "1"
 mode: enforce
@@ -18,6 +19,11 @@ tools:
     output_labels: [web, {source: email, origin: bank}]
     resources: [{argument: path, within: /srv, sensitivity: secret}]
     cost: {tokens: 1}
+    usage: {tokens: result.tokens}
+    remember: [{fact: paid, key: args.path, value: {amount: args.amount}, keep: first}]
+    forget: [{fact: paid}]
+  - {name: ask, class: model, action: ask, usage: reported}
+user_input: {recorded_by: host}
 principals:
   - subject: "*"
     capabilities:
@@ -31,7 +37,9 @@ rules:
   - {id: ask, layer: project, match: {taint_sources: [web], taint_scope: run}, decision: escalate, approval: {required: 1}}
   - {id: less, match: {parameters: {amount: {min: 5}}}, decision: compute, compute: {set: {amount: 4}}}
   - {id: rest, match: {}, decision: allow, obligations: [{type: audit_log}]}
-budgets: [{id: calls, scope: run, unit: calls, limit: 9, per: day, match: {tool: pay}}]
+budgets:
+  - {id: calls, scope: run, unit: calls, limit: 9, per: day, match: {tool: pay}}
+  - {id: sums, amount: args.amount, key: end_user, limit: 9, rolling: 24h, exceeded: escalate, approval: {required: 1}}
 rates: [{id: pace, calls: 9}]
 behaviour:
   - {builtin: sensitive_read_then_egress}

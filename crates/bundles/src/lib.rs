@@ -7,6 +7,7 @@ pub mod apply;
 pub mod diff;
 pub mod history;
 pub mod offer;
+pub mod short;
 mod source;
 pub mod starter;
 pub mod text;

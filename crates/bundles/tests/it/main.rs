@@ -8,7 +8,7 @@ use std::fs;
 use std::path::Path;
 
 use assent_bundles::starter::SCHEMA;
-use assent_kernel::bundle::{compile, presets};
+use assent_kernel::bundle::{compile, diff, presets};
 use serde_json::{Value, json};
 
 /// A policy with every kind of mapping and every key that has a fixed set of values.
@@ -142,4 +142,30 @@ fn what_compiles_is_valid() {
     }
     assert!(policies.len() > 30 && errors.is_empty(), "{} policies: {errors:#?}", policies.len());
     assert!(!validator.is_valid(&json!({"name": "a", "version": "1", "mode": "enforcing"})));
+    for (form, is_valid) in [("short", true), ("full", false)] {
+        let rules = json!([{"tool": "t", "decision": "allow"}]);
+        for policy in
+            [json!({"form": form}), json!({"form": form, "name": "a", "version": "1", "tools": ["t"], "rules": rules})]
+        {
+            assert_eq!(
+                (validator.is_valid(&policy), compile(policy.to_string().as_bytes()).is_ok()),
+                (is_valid, is_valid),
+                "{policy}"
+            );
+        }
+    }
+}
+
+#[test]
+fn writing_out_the_short_form_changes_nothing() {
+    for principals in
+        ["[]", "[{subject: ann, roles: [lead]}]", "[{subject: ann, capabilities: [{class: tool, actions: [call]}]}]"]
+    {
+        let rules = "[{tool: a, decision: deny}, {id: own, match: {tool: b}, decision: deny}, {decision: allow}]";
+        let source = format!("{{form: short, tools: [a, {{name: b}}], principals: {principals}, rules: {rules}}}");
+        let mut policy = serde_saphyr::from_str(&source).unwrap();
+        assent_bundles::short::expand(&mut policy);
+        assert_eq!((&policy["tools"][0]["name"], &policy["rules"][2]["id"]), (&json!("a"), &json!("rule-3")));
+        assert_eq!(diff(source.as_bytes(), json!(policy).to_string().as_bytes()), Ok(Vec::new()));
+    }
 }
