@@ -148,7 +148,7 @@ scenarios:
       - {evaluate: {tool: note.write, args: {id: 1}, run: r1, source_labels: [end_user=ann]}, save: one, expect: {verdict: allow}}
       - {redeem: {decision: one}, expect: {verdict: allow}}
       - {complete: {decision: one, status: suspended}, expect: {verdict: allow, run: {id: r1, open_intents: 1}}}
-      - {evaluate: {tool: note.write, args: {id: 1}, run: r1, source_labels: [end_user=ben]}, expect: {verdict: allow, codes_include: [ALLOWLIST_MATCH]}}
+      - {evaluate: {tool: note.write, args: {id: 1}, run: r1}, end_user: ben, expect: {verdict: allow, codes_include: [ALLOWLIST_MATCH]}}
       - {evaluate: {tool: note.write, args: {id: 1}, run: r1, source_labels: [end_user=ann]}, save: two, expect: {verdict: allow, codes: [RESUMED]}}
       - {redeem: {decision: two}, expect: {verdict: allow}}
       - {complete: {decision: two}, expect: {verdict: allow, run: {id: r1, open_intents: 0}}}

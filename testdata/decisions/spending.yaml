@@ -7,7 +7,7 @@ scenarios:
       tools:
         - {name: pay.send, class: pay, action: send, category: irreversible_write, inputs: {cents: {type: integer, required: true}}, cost: {cost_micro_usd: 10}}
         - {name: note.read, class: note, action: read, category: read, inputs: {}}
-        - {name: think, class: model, action: ask, category: read, inputs: {}}
+        - {name: think, class: model, action: ask, category: read, inputs: {}, usage: reported}
       principals:
         - subject: agent-*
           capabilities: [{class: pay, actions: [send]}, {class: note, actions: [read]}, {class: model, actions: [ask]}]

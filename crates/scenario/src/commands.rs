@@ -22,7 +22,7 @@ use error::StepError;
 use assent_sdk::{RequestId, v1};
 
 use super::answer::{Answer, EvaluatedCall};
-use super::model::{Action, BundleStep, CompleteStep, EvaluateStep, RedeemStep, Scenario, TaintSpec};
+use super::model::{Action, BundleStep, CompleteStep, END_USER, EvaluateStep, RedeemStep, Scenario, TaintSpec};
 use super::request::StepRequest;
 
 /// Whose credential a step uses.
@@ -64,6 +64,13 @@ pub(super) fn who_of(scenario: &Scenario, who: Option<&str>) -> Result<StepCrede
             Ok(if subject.wide { StepCredential::Wide(name, role) } else { StepCredential::Subject(name, role) })
         }
     }
+}
+
+/// The name of a subject's credential. `credential:NAME` has exactly that name, so that a policy's `reported_by` and `recorded_by` match it.
+pub(super) fn credential_name(subject: &str) -> String {
+    subject
+        .strip_prefix("credential:")
+        .map_or_else(|| format!("key-{}", subject.replace(['/', '@'], "-")), str::to_owned)
 }
 
 /// The text of the bundle that a step activates.
@@ -320,8 +327,6 @@ fn evaluate(
     })
 }
 
-const END_USER: &str = "end_user=";
-
 fn context(step: &EvaluateStep, saved: &BTreeMap<String, Answer>) -> Result<v1::CallContext, StepError> {
     let parent_decision = match &step.parent {
         Some(name) => decided(saved, name)?.id.clone().unwrap_or_default(),
@@ -338,7 +343,6 @@ fn context(step: &EvaluateStep, saved: &BTreeMap<String, Answer>) -> Result<v1::
         parent_decision,
         on_behalf_of: step.on_behalf_of.clone(),
         taint: labels(&step.taint),
-        // `EvaluateStep` cannot gain a field without breaking programs that build one. No real label contains `=`.
         end_user: step
             .source_labels
             .iter()

@@ -70,7 +70,9 @@ pub async fn derive_attacks(source: &[u8], cases: &[Scenario]) -> Result<Derived
     let bundle = bundle::compile(source).map_err(|_| "the bundle does not compile")?;
     let yaml = opa::unpack(source, None).map_or_else(|_| source.to_vec(), |unpacked| unpacked.yaml);
     let (text, _) = assent_bundles::text::decode(&yaml).map_err(|error| error.to_string())?;
-    let document: Value = serde_saphyr::from_str(&text).map_err(|error| error.to_string())?;
+    let mut document = serde_saphyr::from_str(&text).map_err(|error| error.to_string())?;
+    assent_bundles::short::expand(&mut document);
+    let document = Value::Object(document);
     let patterns = items(&document, "principals").filter_map(|principal| principal.get("subject")?.as_str());
     let subjects: Vec<String> = patterns.map(|pattern| pattern.replace('*', "probe")).collect();
     let (ledgers, sensitive, denial) = Default::default();
@@ -87,7 +89,9 @@ pub async fn derive_attacks(source: &[u8], cases: &[Scenario]) -> Result<Derived
             calls.extend(search.permitted_as_any(tool, subject, &identities, &candidates).await?);
         }
         if calls.is_empty() {
-            let why = format!("no permitted call was found ({}); add one to the test cases", search.denial);
+            let needs_facts = search.denial.contains("FACT_MISSING");
+            let advice = if needs_facts { "write attacks with its look-up" } else { "add one to the test cases" };
+            let why = format!("no permitted call was found ({}); {advice}", search.denial);
             derived.skipped.push((tool.name().to_owned(), why));
             continue;
         }

@@ -24,6 +24,7 @@ mod recorded;
 #[cfg(feature = "drivers")]
 mod request;
 mod run;
+mod shorthand;
 mod unheard;
 mod variants;
 mod working_day;

@@ -311,7 +311,7 @@ impl Library {
             subject: subject.map(str::to_owned),
             attested: subject.is_some(),
             role: Role::Agent,
-            credential: format!("key-{}", credential.replace(['/', '@'], "-")),
+            credential: commands::credential_name(credential),
         }
     }
 
@@ -382,7 +382,8 @@ impl Driver for Library {
     ) -> Result<Answer, String> {
         match action {
             Action::Advance(advance) => {
-                self.clock = self.clock.saturating_add(advance.seconds.saturating_mul(1_000_000));
+                let seconds = advance.seconds_from(Time(self.clock))?;
+                self.clock = self.clock.saturating_add(seconds.saturating_mul(1_000_000));
                 if self.ticks {
                     self.tick()?;
                 }

@@ -207,9 +207,7 @@ impl Live {
 /// The name of somebody's credential.
 fn credential(who: &StepCredential) -> String {
     match who {
-        StepCredential::Subject(name, _) | StepCredential::Wide(name, _) => {
-            format!("key-{}", name.replace(['/', '@'], "-"))
-        }
+        StepCredential::Subject(name, _) | StepCredential::Wide(name, _) => commands::credential_name(name),
         _ => "key-admin".to_owned(),
     }
 }
@@ -265,7 +263,7 @@ impl Driver for Live {
     ) -> Result<Answer, String> {
         match action {
             Action::Advance(advance) => {
-                self.clock.advance(advance.seconds).await?;
+                self.clock.advance(advance.seconds_from(self.clock.now())?).await?;
                 return Ok(Answer::default());
             }
             Action::Tick(_) => {

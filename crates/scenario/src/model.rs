@@ -7,9 +7,15 @@ use serde::Deserialize;
 
 use super::expect::Expect;
 
+mod advance;
 mod steps;
 
+pub(super) use advance::AdvanceError;
 pub use steps::*;
+
+/// The start of the source label that carries a call's end user. `EvaluateStep` cannot gain a field without breaking programs that build one,
+/// and no real label contains `=`.
+pub(super) const END_USER: &str = "end_user=";
 
 /// Why a scenario exists.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize)]
@@ -157,6 +163,12 @@ macro_rules! actions {
         #[serde(deny_unknown_fields)]
         pub struct Step {
             $($(#[$doc])* $field: Option<$type>,)*
+            /// With `evaluate`: a message of the user, which is recorded in the call's run first.
+            pub(crate) said: Option<String>,
+            /// With `evaluate`: the end user that the caller serves.
+            pub(crate) end_user: Option<String>,
+            /// With `evaluate`: the call runs and succeeds with this result.
+            pub(crate) result: Option<serde_json::Value>,
             /// The name under which later steps refer to the answer.
             pub save: Option<String>,
             /// How often the step is done; each time with a request of its own.

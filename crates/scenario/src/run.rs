@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::answer::{Answer, RunState};
 use super::model::{Action, Scenario, Step};
-use super::recorded;
+use super::{recorded, shorthand};
 
 /// What can carry out the steps of a scenario: a kernel in this process, or a live cluster.
 pub trait Driver {
@@ -65,7 +65,9 @@ pub async fn run<D: Driver>(driver: &mut D, scenario: &Scenario) -> Result<Outco
     for (number, step) in scenario.steps.iter().enumerate() {
         for _ in 0..step.times.unwrap_or(1) {
             let answer = one(driver, scenario, step, &saved).await?;
+            step.save.iter().for_each(|name| driver.remember(name));
             let mut differences = step.expect.differences(&answer, |name| saved.get(name).cloned());
+            differences.extend(shorthand::execute(driver, scenario, step, &answer).await?);
             differences.extend(of_run(driver, step, &answer).await?);
             differences.extend(of_entry(driver, step, &answer).await?);
             let failure = |what| StepFailure { step: number + 1, what };
@@ -75,7 +77,6 @@ pub async fn run<D: Driver>(driver: &mut D, scenario: &Scenario) -> Result<Outco
                 outcome.blocked += u32::from(answer.effective.as_deref() != Some("allow"));
             }
             if let Some(name) = &step.save {
-                driver.remember(name);
                 saved.insert(name.clone(), answer.clone());
             }
             outcome.answers.push(answer);
@@ -99,6 +100,7 @@ async fn one<D: Driver>(
 ) -> Result<Answer, String> {
     match step.action()? {
         Action::Repeat(named) => driver.repeat(&named.step).await,
+        Action::Evaluate(call) => shorthand::evaluate(driver, scenario, (step, call), saved).await,
         action => driver.act(scenario, action, saved).await,
     }
 }

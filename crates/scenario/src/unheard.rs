@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::model::{Action, Scenario, Step};
+use assent_ledger::ids::Time;
+
+use super::model::{Action, AdvanceError, Scenario, Step};
 
 /// What a call or an outcome can have used.
 const USAGE: [&str; 2] = ["tokens", "cost_micro_usd"];
@@ -26,6 +28,10 @@ pub(super) enum FieldError {
     TwoSignalTargets,
     #[error("`{field}` has no key `{key}`; valid keys are {}", .valid.join(", "))]
     UnknownKey { field: &'static str, key: String, valid: &'static [&'static str] },
+    #[error("a call with `check_only` does not run: remove `result`")]
+    ResultOfCheck,
+    #[error(transparent)]
+    Advance(#[from] AdvanceError),
     #[error("{0}")]
     Action(String),
 }
@@ -50,7 +56,14 @@ pub(super) fn in_step(scenario: &Scenario, step: &Step) -> Result<(), FieldError
         Some(who) if who != own => Err(FieldError::IgnoredActor(who.clone())),
         _ => Ok(()),
     };
-    match step.action().map_err(FieldError::Action)? {
+    let action = step.action().map_err(FieldError::Action)?;
+    let of_calls =
+        [("said", step.said.is_some()), ("end_user", step.end_user.is_some()), ("result", step.result.is_some())];
+    if let Some((field, _)) = of_calls.into_iter().find(|(_, has)| *has && !matches!(action, Action::Evaluate(_))) {
+        return Err(FieldError::Misplaced { field, action: "evaluate" });
+    }
+    match action {
+        Action::Evaluate(call) if call.check_only && step.result.is_some() => Err(FieldError::ResultOfCheck),
         Action::Evaluate(call) => {
             known("usage", &call.usage, &USAGE)?;
             known("budgets", &call.budgets, &BUDGETS)
@@ -66,7 +79,10 @@ pub(super) fn in_step(scenario: &Scenario, step: &Step) -> Result<(), FieldError
         Action::Activate(bundle) => by(&bundle.who, "admin"),
         Action::TenantDisabled(tenant) => by(&tenant.who, "operator"),
         Action::KernelVersion(version) => by(&version.who, "operator"),
-        Action::Advance(time) => by(&time.who, ""),
+        Action::Advance(time) => {
+            time.seconds_from(Time(0))?;
+            by(&time.who, "")
+        }
         _ => Ok(()),
     }
 }
@@ -104,6 +120,10 @@ mod tests {
             ("{activate: {as: agent-1, append: x}}", "agent-1"),
             ("{tenant_disabled: {as: admin, disabled: true}}", "admin"),
             ("{advance: {as: agent-1, seconds: 1}}", "agent-1"),
+            ("{advance: {to: noon}}", "noon"),
+            ("{advance: {to: '12:00', seconds: 1}}", "seconds"),
+            ("{tick: {}, said: hello}", "`said`"),
+            ("{evaluate: {tool: t, check_only: true}, result: 1}", "`result`"),
         ] {
             assert!(refused("", step).contains(named), "{step}: {:?}", refused("", step));
         }

@@ -42,6 +42,7 @@ pub(super) fn record_step(step: &RecordStepStep) -> Box<dyn StepRequest> {
     let kind = format!("STEP_KIND_{}", step.kind.replace('-', "_").to_uppercase());
     Box::new(v1::RecordStepRequest {
         run_id: step.run.clone(),
+        subject: step.subject.clone().unwrap_or_default(),
         kind: v1::StepKind::from_str_name(&kind).unwrap_or_default().into(),
         labels: labels(&step.taint),
         content_type: TEXT.to_owned(),

@@ -40,6 +40,8 @@ steps! {
     Advance {
         /// How much.
         seconds: u64,
+        /// Until when, instead of `seconds`: a time of day with an optional weekday and offset, or a timestamp.
+        to: Option<String>,
     }
     /// A subject that is acted on.
     SubjectStep {
@@ -253,7 +255,9 @@ steps! {
     RecordStepStep {
         /// The run; the subject's implicit run when absent.
         run: String,
-        /// `retrieval`, `model-output` or `final-output`.
+        /// The subject, with a tenant-wide credential.
+        subject: Option<String>,
+        /// `retrieval`, `model-output`, `final-output` or `user-input`.
         kind: String,
         /// Labels that it brings into the run.
         taint: Vec<TaintSpec>,
