@@ -10,6 +10,6 @@ mod reader;
 mod suggest;
 
 pub use error::AuthoringError;
-pub use explain::{ExplainError, explain};
+pub use explain::{ExplainContext, ExplainError, FactsError, explain, explain_in, read_facts};
 pub use reader::Reader;
 pub use suggest::{Suggestion, SuggestionRequest, suggest};

@@ -42,8 +42,9 @@ impl Outline {
     pub fn of(source: &[u8]) -> Outline {
         let unpacked = opa::unpack(source, None).ok();
         let yaml = unpacked.as_ref().map_or(source, |unpacked| &unpacked.yaml);
-        let document: Value =
+        let mut document =
             str::from_utf8(yaml).ok().and_then(|text| serde_saphyr::from_str(text).ok()).unwrap_or_default();
+        assent_bundles::short::expand(&mut document);
         let items = |section: &str| document.get(section).and_then(Value::as_array).into_iter().flatten();
         Outline {
             tools: items("tools").filter_map(tool).collect(),

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
+use assent_kernel::bundle::CompiledBundle;
 use assent_kernel::command::{Command, Completion, Role};
 use assent_kernel::decide::{Decision, decide_new};
-use assent_kernel::event::{Event, EventBody, OUTPUT_ROLE, PolicyDecision, ToolRequest, ToolResponse};
+use assent_kernel::event::{BundleActivated, Event, EventBody, OUTPUT_ROLE, PolicyDecision, ToolRequest, ToolResponse};
 use assent_kernel::evolve::{EntryFacts, evolve};
 use assent_kernel::replay::Recorded;
 use assent_kernel::state::keys::{
-    ActiveBundleRecord, ApprovalDetailsRecord, ApprovalStatus, BundleRecord, CredentialNameRecord, CredentialRecord,
-    Vote,
+    ApprovalDetailsRecord, ApprovalStatus, BundleRecord, CredentialNameRecord, CredentialRecord, Vote,
 };
 use assent_kernel::state::{MemoryState, Overlay, Record, StateKey, StateRead};
 use assent_kernel::verdict::Verdict;
@@ -58,11 +58,23 @@ impl DraftState {
         self.records.commit(&[(key, Some(Arc::new(record)))], &[]);
     }
 
-    /// Makes the draft the environment's bundle.
-    pub(super) fn activate(&mut self, environment: &str, bundle: Hash, source: Vec<u8>) {
-        self.put(StateKey::Bundle(bundle), Record::Bundle(BundleRecord { source }));
-        let key = StateKey::ActiveBundle(self.tenant.clone(), environment.to_owned());
-        self.put(key, Record::ActiveBundle(ActiveBundleRecord { bundle }));
+    /// Makes the draft the environment's bundle before an entry. Returns the time from which it collects facts, unless they continue.
+    pub(super) fn activate(
+        &mut self,
+        at: &Recorded,
+        environment: &str,
+        (draft, source): (&CompiledBundle, &[u8]),
+    ) -> Option<Time> {
+        let (bundle, key) = (draft.hash(), StateKey::FactDefinitions(self.tenant.clone(), environment.to_owned()));
+        self.put(StateKey::Bundle(bundle), Record::Bundle(BundleRecord { source: source.to_vec() }));
+        let before = self.records.get(&key);
+        let activated = BundleActivated { environment: environment.to_owned(), bundle, previous: None };
+        self.evolve(at, &Event::new(self.tenant.clone(), None, activated), None);
+        match self.records.get(&key) {
+            // The kernel version in force has no facts.
+            None => draft.fact_names().next().map(|_| Time::MAX),
+            after => (after != before).then_some(at.entry.time),
+        }
     }
 
     /// Decides a call without changing the state; `None` if the kernel refuses it.
@@ -162,9 +174,9 @@ impl DraftState {
             && self.records.runtime(&self.tenant, environment).is_none()
     }
 
-    /// Whether a run was opened before a time.
-    pub(super) fn began_before(&self, run_id: &str, time: Time) -> bool {
-        let run = self.records.get(&StateKey::Run(self.tenant.clone(), run_id.to_owned()));
-        matches!(run.as_deref(), Some(Record::Run(run)) if run.opened < time)
+    /// The time at which the run of an entry was opened.
+    pub(super) fn opened(&self, Recorded { entry, .. }: &Recorded) -> Time {
+        let run = entry.run_id.clone().and_then(|run_id| self.records.get(&StateKey::Run(self.tenant.clone(), run_id)));
+        if let Some(Record::Run(run)) = run.as_deref() { run.opened } else { entry.time }
     }
 }

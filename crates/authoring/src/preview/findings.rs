@@ -22,6 +22,8 @@ pub(super) enum Limitation {
     Erased,
     BaselineDecided,
     LayerErased,
+    FactsUnknown,
+    BudgetUnknown,
     Unsupported,
     AfterGap,
     BaselineHidden,
@@ -33,75 +35,64 @@ pub(super) enum Limitation {
 }
 
 impl Limitation {
-    fn caveat(self, count: u64) -> Caveat {
-        let counted = |noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
-        let calls = counted("call");
-        let (code, text) = match self {
-            Limitation::CallLimit => (
-                "call_limit",
-                format!(
-                    "The preview stopped after {PREVIEW_CALLS_MAX} calls. Choose a shorter period to see the newest calls."
-                ),
-            ),
-            Limitation::Erased => (
-                "erased",
-                format!("Not judged: {calls} whose arguments, or a result that loop detection needs, were erased."),
-            ),
+    /// Its code, and its text with `{}` in place of the counted calls or requests.
+    const fn wording(self) -> (&'static str, &'static str) {
+        match self {
+            Limitation::CallLimit => {
+                ("call_limit", "The preview stopped after {}. Choose a shorter period to see the newest calls.")
+            }
+            Limitation::Erased => {
+                ("erased", "Not judged: {} whose arguments, or a result that loop detection needs, were erased.")
+            }
             Limitation::BaselineDecided => (
                 "baseline_decided",
-                format!(
-                    "Not judged: {calls} that the operator's baseline denied, escalated or may have replaced. The draft cannot override the baseline."
-                ),
+                "Not judged: {} that the operator's baseline denied, escalated or may have replaced. The draft cannot override the baseline.",
             ),
-            Limitation::LayerErased => {
-                ("layer_erased", format!("Not judged: {calls} under runtime rules whose source was erased."))
+            Limitation::LayerErased => ("layer_erased", "Not judged: {} under runtime rules whose source was erased."),
+            Limitation::FactsUnknown => (
+                "facts_unknown",
+                "Not judged: {} that may need a fact which the record lacks. The run began before the draft collected the fact, content was erased, or a call did not run.",
+            ),
+            Limitation::BudgetUnknown => {
+                ("budget_unknown", "Not judged: {} that may have exceeded a budget whose charges were erased.")
             }
-            Limitation::Unsupported => {
-                ("unsupported", format!("Not judged: {calls} that this release cannot evaluate."))
-            }
+            Limitation::Unsupported => ("unsupported", "Not judged: {} that this release cannot evaluate."),
             Limitation::AfterGap => (
                 "after_gap",
-                format!(
-                    "Uncertain: {calls} after a call of the same run that was not judged. The draft's budgets, sums and sequences do not include that call."
-                ),
+                "Uncertain: {} after a call of the same run that was not judged. The draft's budgets, sums and sequences do not include that call.",
             ),
             Limitation::BaselineHidden => (
                 "baseline_hidden",
-                format!(
-                    "Uncertain: the operator's baseline may still stop {calls} that the draft relaxes. Only a ledger-wide auditor can preview with the baseline."
-                ),
+                "Uncertain: the operator's baseline may still stop {} that the draft relaxes. Only a ledger-wide auditor can preview with the baseline.",
             ),
             Limitation::EarlierRun => (
                 "earlier_run",
-                format!(
-                    "Uncertain: {calls} in runs that began before the period. The draft's new budgets, sums and sequences, and loop detection, count from the start of the period."
-                ),
+                "Uncertain: {} in runs that began before the period. The draft's new budgets, sums and sequences, and loop detection, count from the start of the period.",
             ),
             Limitation::RunMode => (
                 "run_mode",
-                format!(
-                    "The changes include {calls} denied only because the draft would have restricted or quarantined a run earlier. The preview assumes that no person lifts that."
-                ),
+                "The changes include {} denied only because the draft would have restricted or quarantined a run earlier. The preview assumes that no person lifts that.",
             ),
             Limitation::EarlierBundle => (
                 "earlier_bundle",
-                format!(
-                    "The changes include {calls} decided by a bundle that has since been replaced, so the active bundle may differ in the same way."
-                ),
+                "The changes include {} decided by a bundle that has since been replaced, so the active bundle may differ in the same way.",
             ),
             Limitation::OtherRequests => (
                 "other_requests",
-                format!(
-                    "Not evaluated: {} for memory, messages or leases. They keep their recorded results.",
-                    counted("request")
-                ),
+                "Not evaluated: {} for memory, messages or leases. They keep their recorded results.",
             ),
-            Limitation::GroupLimit => (
-                "group_limit",
-                format!("The totals include {calls} in groups beyond the {GROUPS_MAX} largest, which are not listed."),
-            ),
-        };
-        Caveat { code, count, text }
+            Limitation::GroupLimit => {
+                ("group_limit", "The totals include {} in groups beyond the {groups} largest, which are not listed.")
+            }
+        }
+    }
+
+    fn caveat(self, count: u64) -> Caveat {
+        let (code, text) = self.wording();
+        let shown = if self == Limitation::CallLimit { PREVIEW_CALLS_MAX } else { count };
+        let noun = if self == Limitation::OtherRequests { "request" } else { "call" };
+        let counted = format!("{shown} {noun}{}", if shown == 1 { "" } else { "s" });
+        Caveat { code, count, text: text.replace("{}", &counted).replace("{groups}", &GROUPS_MAX.to_string()) }
     }
 }
 

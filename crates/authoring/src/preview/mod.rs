@@ -1,13 +1,15 @@
 //! A draft's effect on the recorded past: the calls of a period that the draft would have decided differently.
 //!
 //! Principals, kill switches, runs and leases of any age affect a decision, so the preview starts from the newest usable base before the
-//! period, or from the start of the ledger. It reads the arguments of the period's calls only.
+//! period, or from the start of the ledger. Of the calls before the period, it reads only those that feed facts and budgets.
 
 mod base;
 mod draft_state;
 mod findings;
+mod needs;
 mod report;
 mod simulation;
+mod unknowns;
 
 use std::collections::BTreeMap;
 

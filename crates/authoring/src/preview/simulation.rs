@@ -5,15 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use assent_kernel::accumulator::DAY_MICROS;
-use assent_kernel::bundle::{CompiledBundle, compile};
+use assent_kernel::bundle::{CompiledBundle, Tool, compile};
 use assent_kernel::command::Command;
-use assent_kernel::event::{
-    ACCUMULATE_ROLE, BUNDLE_ROLE, CONSTRAINTS_ROLE, CONTEXT_ROLE, END_USER_ROLE, Effects, Event, EventBody, INPUT_ROLE,
-    JUSTIFICATION_ROLE, OUTPUT_ROLE, PolicyDecision, QUESTION_ROLE, REFUSAL_ROLE,
-};
+use assent_kernel::event::{ACCUMULATE_ROLE, Effects, Event, EventBody, OUTPUT_ROLE, PolicyDecision};
 use assent_kernel::reason::ReasonCode;
 use assent_kernel::replay::{BaseState, Payloads, Recorded, advance, command_of};
+use assent_kernel::rules::version_in_force;
 use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_kernel::verdict::Verdict;
 use assent_ledger::hash::Hash;
@@ -22,7 +19,9 @@ use assent_ledger::ids::{TenantId, Time};
 use super::PreviewRequest;
 use super::draft_state::{DraftCall, DraftState};
 use super::findings::{Findings, Limitation};
+use super::needs::needs;
 use super::report::Preview;
+use super::unknowns::Unknowns;
 use crate::error::AuthoringError;
 use crate::limits::PREVIEW_CALLS_MAX;
 
@@ -46,8 +45,9 @@ pub struct Simulation {
     since: Time,
     until: Time,
     draft: CompiledBundle,
-    /// The draft's source, until the period begins.
-    source: Option<Vec<u8>>,
+    source: Vec<u8>,
+    /// The kernel version under which the draft was last activated.
+    activated_under: Option<u32>,
     state: DraftState,
     tenant_exists: bool,
     /// The bundle that the record last activated in the environment.
@@ -62,6 +62,7 @@ pub struct Simulation {
     gaps: BTreeSet<String>,
     /// Runs with an erased result.
     erased_results: BTreeSet<String>,
+    unknowns: Unknowns,
     is_full: bool,
     /// The next position in the tenant's chain and in the system's.
     next_tseq: BTreeMap<TenantId, u64>,
@@ -91,7 +92,8 @@ impl Simulation {
             until,
             draft,
             findings: Findings::new(&source),
-            source: Some(source),
+            source,
+            activated_under: None,
             tenant_exists: false,
             active: None,
             consequences: Vec::new(),
@@ -99,6 +101,7 @@ impl Simulation {
             waited: BTreeMap::new(),
             gaps: BTreeSet::new(),
             erased_results: BTreeSet::new(),
+            unknowns: Unknowns::default(),
             is_full: false,
             next_tseq: BTreeMap::new(),
         })
@@ -139,27 +142,7 @@ impl Simulation {
 
     /// Whether [`Simulation::apply`] needs an entry's payload with this role.
     pub fn needs(&self, recorded: &Recorded, role: &str) -> bool {
-        let time = recorded.entry.time;
-        match (&recorded.body, role) {
-            (_, BUNDLE_ROLE | CONSTRAINTS_ROLE) => true,
-            // A daily sum includes the calls of its day before the period.
-            (Some(EventBody::Decision(decision)), ACCUMULATE_ROLE) => {
-                decision.environment == self.environment && time.0.saturating_add(DAY_MICROS) >= self.since.0
-            }
-            _ if time < self.since => false,
-            (Some(EventBody::Decision(decision)), INPUT_ROLE | CONTEXT_ROLE | END_USER_ROLE) => {
-                decision.environment == self.environment
-            }
-            // Loop detection compares the results of tools that only read.
-            (Some(EventBody::ToolResponse(response)), OUTPUT_ROLE) => {
-                let tool = response.tool.as_deref().and_then(|name| self.draft.tool(name));
-                tool.is_some_and(|tool| tool.category() == Some("read"))
-            }
-            (Some(EventBody::HitlDecision(_)), role) => {
-                ![JUSTIFICATION_ROLE, QUESTION_ROLE, REFUSAL_ROLE].contains(&role)
-            }
-            _ => false,
-        }
+        needs((&self.draft, &self.environment, self.since), recorded, role)
     }
 
     /// Takes the next entry.
@@ -170,9 +153,13 @@ impl Simulation {
         let is_own = recorded.entry.tenant == self.tenant;
         let in_period = recorded.entry.time >= self.since;
         self.tenant_exists |= is_own;
-        if let Some(source) = self.source.take_if(|_| in_period) {
-            self.state.activate(&self.environment, self.draft.hash(), source);
+        // An upgrade within the period can be what makes facts available.
+        let version = version_in_force(&self.state.records);
+        if in_period && self.activated_under.replace(version) != Some(version) {
+            let restarted = self.state.activate(&recorded, &self.environment, (&self.draft, &self.source));
+            self.unknowns.facts_since = restarted.unwrap_or(self.unknowns.facts_since);
         }
+        self.note_erasures(&recorded, payloads);
         match &recorded.body {
             Some(EventBody::BundleActivated(body)) if is_own && body.environment == self.environment => {
                 self.active = Some(body.bundle);
@@ -198,10 +185,6 @@ impl Simulation {
             Some(EventBody::ApprovalRequested(_) | EventBody::OrchestrationAdjusted(_)) => {
                 return self.consequences.push(recorded);
             }
-            Some(EventBody::ToolResponse(_)) if self.needs(&recorded, OUTPUT_ROLE) => {
-                let is_erased = recorded.payload(OUTPUT_ROLE, payloads).is_some_and(|held| held.bytes().is_none());
-                self.erased_results.extend(recorded.entry.run_id.clone().filter(|_| is_erased));
-            }
             Some(
                 EventBody::MemoryAccess(_)
                 | EventBody::AgentMessage(_)
@@ -213,6 +196,34 @@ impl Simulation {
         for entry in self.consequences.drain(..).chain([recorded]) {
             advance(&mut self.state.records, &entry, payloads);
         }
+    }
+
+    fn note_erasures(&mut self, recorded: &Recorded, payloads: &impl Payloads) {
+        let Some(run) = &recorded.entry.run_id else { return };
+        for role in recorded.entry.payloads.iter().map(|payload| payload.role.as_str()) {
+            if !self.needs(recorded, role)
+                || recorded.payload(role, payloads).is_some_and(|held| held.bytes().is_some())
+            {
+                continue;
+            }
+            self.unknowns.runs.insert(run.clone());
+            match (&recorded.body, role) {
+                (Some(EventBody::Decision(decision)), ACCUMULATE_ROLE) => {
+                    self.unknowns.lose_charges(&self.draft, &decision.tool)
+                }
+                (Some(EventBody::ToolResponse(response)), OUTPUT_ROLE) => {
+                    self.erased_results.insert(run.clone());
+                    if let Some(tool) = response.tool.as_ref().filter(|tool| self.reads_outcomes(tool)) {
+                        self.unknowns.lose_charges(&self.draft, tool);
+                    }
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn reads_outcomes(&self, tool: &str) -> bool {
+        self.draft.tool(tool).is_some_and(Tool::reads_outcomes)
     }
 
     /// The result.
@@ -272,6 +283,7 @@ impl Simulation {
                 self.findings.not_judged += 1;
                 self.findings.note(limitation);
                 self.gaps.extend(recorded.entry.run_id.clone());
+                self.unknowns.runs.extend(recorded.entry.run_id.clone());
                 false
             }
         }
@@ -298,6 +310,8 @@ impl Simulation {
         if lacks_result && is_loop(was) && !is_loop(now) {
             return Err(Limitation::Erased);
         }
+        let run = (recorded.entry.run_id.as_deref().unwrap_or_default(), self.state.opened(recorded));
+        self.unknowns.check(&self.draft, run, (was, now))?;
         Ok(call)
     }
 
@@ -313,7 +327,7 @@ impl Simulation {
         if self.gaps.contains(run) {
             self.findings.note(Limitation::AfterGap);
         }
-        if self.state.began_before(run, self.since) {
+        if self.state.opened(recorded) < self.since {
             self.findings.note(Limitation::EarlierRun);
         }
     }
@@ -352,6 +366,9 @@ impl Simulation {
         self.state.apply(recorded, &call);
         if now >= Verdict::Compute && !ran {
             self.state.assume_executed(recorded);
+            if self.reads_outcomes(call.decision.effects.replacement_tool.as_ref().unwrap_or(&was.tool)) {
+                self.unknowns.runs.extend(recorded.entry.run_id.clone());
+            }
         } else if let Some(approval) = call.decision.effects.approval.as_ref().filter(|_| ran) {
             // The call did run, so it is assumed to be approved immediately.
             self.state.assume_approved(approval, recorded.entry.seq);
@@ -390,6 +407,12 @@ impl Simulation {
         self.state.assume_approved(approval, recorded.entry.seq);
         let call = command.and_then(|command| self.state.decide(&command));
         let Some(call) = call.filter(|call| call.decision.effects.replaces.is_some()) else { return false };
+        let run = (recorded.entry.run_id.as_deref().unwrap_or_default(), self.state.opened(recorded));
+        if let Err(limitation) = self.unknowns.check(&self.draft, run, (was, &call.decision)) {
+            self.findings.not_judged += 1;
+            self.findings.note(limitation);
+            return false;
+        }
         if wait == Wait::Waits {
             self.findings.compare(recorded, was, &call);
             self.approvals.insert(approval.to_owned(), Wait::Compared);

@@ -17,7 +17,8 @@ const OWN: [&str; 4] = ["name", "version", "mode", "unknown_tools"];
 
 /// The source of a bundle as a document, if it says more than that everything may be done.
 pub fn document(source: &[u8]) -> Option<Map<String, Value>> {
-    let document: Map<String, Value> = serde_saphyr::from_str(core::str::from_utf8(source).ok()?).ok()?;
+    let mut document = serde_saphyr::from_str(core::str::from_utf8(source).ok()?).ok()?;
+    assent_bundles::short::expand(&mut document);
     let is_empty = |value: &Value| value.is_null() || value.as_array().is_some_and(Vec::is_empty);
     let allows_all = |rule: &Value| {
         let matches_all = rule.get("match").and_then(Value::as_object).is_some_and(Map::is_empty);
@@ -247,6 +248,21 @@ rules:
         // The contract of `ACTIVE` is a flow sequence, so that bundle is rewritten.
         assert_eq!(diff(edited.as_bytes(), suggest(ACTIVE).as_bytes()), Ok(Vec::new()));
         assert_eq!(suggest(&edited).matches("# Not bounded").count(), 1);
+    }
+
+    #[test]
+    fn the_short_form_keeps_its_facts_and_the_ids_of_its_rules() {
+        let source = "form: short\ntools: [{name: find, remember: [{fact: order, key: result.id}]}, pay, close]\n\
+            rules:\n  - {tool: pay, condition: 'args.id in facts.order', decision: allow}\n  - {tool: close, decision: allow}\n";
+        let mut seen = Seen::default();
+        seen.tools.entry("find".to_owned()).or_default().count("ann");
+        let (document, active) = (document(source.as_bytes()).unwrap(), compile(source.as_bytes()).unwrap());
+        let text = seen.tightened((source.as_bytes(), &document), &active, ("prod", "2")).unwrap();
+        let changes: Vec<String> =
+            diff(source.as_bytes(), text.as_bytes()).unwrap().iter().map(ToString::to_string).collect();
+        assert!(text.contains(r#"["pay","close"]"#), "{text}");
+        let kept = ["rule-1", "rule-2", "find", "name", "*"];
+        assert!(!changes.iter().any(|change| kept.iter().any(|kept| change.contains(kept))), "{changes:?}");
     }
 
     #[test]

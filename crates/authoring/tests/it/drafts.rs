@@ -25,7 +25,7 @@ principals: [{{subject: 'agent-*', capabilities: [{{class: bank, actions: [send]
     )
 }
 
-async fn record(active: &str, baseline: Option<&str>, steps: &[&str]) -> History {
+pub async fn record(active: &str, baseline: Option<&str>, steps: &[&str]) -> History {
     let text = format!(
         "{{name: case, bundle_text: {}, baseline_text: {}, subjects: [{{name: agent-1}}, {{name: bob, role: approver}}], steps: [{}]}}",
         json!(active),
@@ -40,12 +40,12 @@ fn preview(history: &History, sections: &str, rules: &[&str]) -> Preview {
 }
 
 /// Each group's kind, first reason and number of calls.
-fn changes(preview: &Preview) -> Vec<(ChangeKind, &str, u64)> {
+pub fn changes(preview: &Preview) -> Vec<(ChangeKind, &str, u64)> {
     let groups = preview.groups.iter();
     groups.map(|group| (group.kind, group.reasons.first().map_or("", |reason| reason.code), group.calls)).collect()
 }
 
-fn caveats(preview: &Preview) -> Vec<(&str, u64)> {
+pub fn caveats(preview: &Preview) -> Vec<(&str, u64)> {
     preview.caveats.iter().map(|caveat| (caveat.code, caveat.count)).collect()
 }
 

@@ -3,10 +3,11 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use assent_authoring::{AuthoringError, ExplainError};
+use assent_authoring::{AuthoringError, ExplainContext, ExplainError};
 use assent_bundles::text::paste_hint;
 use assent_kernel::bundle::{self, BundleError, CompiledBundle};
 use assent_ledger::hash::Hash;
+use assent_ledger::ids::Time;
 use assent_scenario::{self as scenario, Library, Outcome, Scenario};
 use assent_sdk::ClientError;
 use clap::{Args, Subcommand};
@@ -40,7 +41,7 @@ pub enum Command {
         #[arg(value_name = "NEW")]
         new: PathBuf,
     },
-    /// Explain step by step how a policy decides the first call of a run
+    /// Explain step by step how a policy decides a call, without budgets, taint or earlier calls
     Explain(ExplainArgs),
     /// Suggest a policy that allows an environment's recorded calls, except those that a rule objected to
     Suggest(suggest::SuggestArgs),
@@ -86,6 +87,28 @@ pub struct ExplainArgs {
     /// Arguments as JSON, or @FILE
     #[arg(long, value_name = "JSON|@FILE", default_value = "{}")]
     inputs: String,
+    /// Time of the call, such as 2026-01-02T09:30+01:00 [default: now]
+    #[arg(long, value_parser = |text: &str| assent_time::parse_time(text, assent_time::now()))]
+    time: Option<Time>,
+    /// End user that the caller serves
+    #[arg(long, value_name = "NAME")]
+    end_user: Option<String>,
+    /// Trusted issuer of the caller's token
+    #[arg(long, value_name = "NAME")]
+    issuer: Option<String>,
+    /// Verified claim of the caller; repeat for more claims or for a list
+    #[arg(long = "claim", value_name = "NAME=VALUE", value_parser = claim, requires = "issuer")]
+    claims: Vec<(String, String)>,
+    /// Facts that the run has looked up, such as {"order": {"A1": {"status": "pending"}}}, or @FILE
+    #[arg(long, value_name = "JSON|@FILE")]
+    facts: Option<String>,
+    /// Message of the user, which said() searches; repeat for more
+    #[arg(long, value_name = "TEXT")]
+    said: Vec<String>,
+}
+
+fn claim(text: &str) -> Result<(String, String), &'static str> {
+    text.split_once('=').map(|(name, value)| (name.to_owned(), value.to_owned())).ok_or("expected NAME=VALUE")
 }
 
 impl From<AuthoringError> for CliError {
@@ -264,7 +287,14 @@ fn diff(context: &Context, old: &Path, new: &Path) -> Result<ExitCode, CliError>
 
 fn explain(context: &Context, args: ExplainArgs) -> Result<ExitCode, CliError> {
     let (_, bundle) = compiled(&args.source)?;
-    let explained = assent_authoring::explain(&bundle, &args.subject, &args.tool, &json_of(args.inputs)?);
+    let mut given = ExplainContext::default();
+    (given.time, given.end_user, given.issuer, given.claims) = (args.time, args.end_user, args.issuer, args.claims);
+    given.assumed.user_input = args.said;
+    if let Some(facts) = args.facts {
+        let facts = assent_authoring::read_facts(&bundle, &json_of(facts)?);
+        given.assumed.facts = facts.map_err(|error| CliError::Failed(format!("--facts: {error}")))?;
+    }
+    let explained = assent_authoring::explain_in(&bundle, (&args.subject, &args.tool, &json_of(args.inputs)?), &given);
     let lines = explained.map_err(|error| match error {
         ExplainError::Syntax(_) => CliError::Failed(format!("--inputs: {error}")),
         _ => CliError::Failed(error.to_string()),
