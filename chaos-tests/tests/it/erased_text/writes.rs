@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use assent_kernel::event::{ACCUMULATE_ROLE, ENVELOPE_ROLE, PAYLOAD_ROLES, SALT_ROLE};
+use assent_kernel::event::{ENVELOPE_ROLE, PAYLOAD_ROLES, SALT_ROLE};
 use assent_ledger::entry::Entry;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId};
@@ -29,6 +29,14 @@ const REGO: &str = r#"rego:
         notify := {"type": "x-notify", "required": false, "params": {"to": input.args.to}}
 "#;
 
+const FACTS: &str = "form: short
+tools:
+  - {name: find, remember: [{fact: order, key: args.id, value: {customer: result.customer}}]}
+  - {name: refund, forget: [{fact: order, key: args.id}]}
+budgets: [{id: refunds, key: 'facts.order[args.id].customer', limit: 9, per: month, match: {tool: refund}}]
+rules: [{tool: find, decision: allow}, {tool: refund, condition: 'said(args.id) && args.id in facts.order', decision: allow}]
+";
+
 /// Creates the tenant, with a bundle and runtime rules that hold [`IN_FORCE`].
 pub async fn policy(play: &mut Play<'_>) {
     play.people().await;
@@ -37,14 +45,18 @@ pub async fn policy(play: &mut Play<'_>) {
     let rule = "rules:\n  - {id: preview, priority: 9, match: {tool: crm.draft}, condition: '!has(args.preview)', decision: compute, \
         compute: {set: {preview: true}}}\n";
     let source = format!("# {IN_FORCE}\n{}{REGO}", BUNDLE.replace("tools:\n", tool).replace("rules:\n", rule));
-    let offered = play.ok("Admin.OfferBundle", "admin", json!({"tenant": play.own(), "source": source})).await;
-    let active = json!({"tenant": play.own(), "environment": "prod", "bundle_hash": offered["bundle_hash"]});
-    play.ok("Admin.ActivateBundle", "admin", active).await;
+    activate(play, "prod", &source).await;
     let source = format!(
         "# {IN_FORCE}\nrules: [{{id: stop, match: {{tool: crm.read, parameters: {{n: {{in: [99]}}}}}}, decision: deny}}]\n"
     );
     play.ok("Control.SetRuntimeRules", "admin", json!({"tenant": play.own(), "environment": "prod", "source": source}))
         .await;
+}
+
+async fn activate(play: &mut Play<'_>, environment: &str, source: &str) {
+    let offered = play.ok("Admin.OfferBundle", "admin", json!({"tenant": play.own(), "source": source})).await;
+    let active = json!({"tenant": play.own(), "environment": environment, "bundle_hash": offered["bundle_hash"]});
+    play.ok("Admin.ActivateBundle", "admin", active).await;
 }
 
 /// Leaves a call waiting; returns its approval.
@@ -86,9 +98,7 @@ pub async fn since_version_12(play: &mut Play<'_>) {
     refusal(play).await;
     conditions(play).await;
     let source = BUNDLE.replace("{namespace: notes,", "{namespace: notes, salted_keys: true,");
-    let offered = play.ok("Admin.OfferBundle", "admin", json!({"tenant": play.own(), "source": source})).await;
-    let active = json!({"tenant": play.own(), "environment": "salted", "bundle_hash": offered["bundle_hash"]});
-    play.ok("Admin.ActivateBundle", "admin", active).await;
+    activate(play, "salted", &source).await;
     let act = json!({"environment": "salted", "namespace": "notes", "subject": "agent-1"});
     play.ruled("Memory.Write", "agents", json!({"act": act, "key": MARKER, "value": {"a": 1}}), "allow").await;
     play.ruled("Memory.Read", "agents", json!({"act": act, "key": MARKER}), "allow").await;
@@ -125,6 +135,24 @@ pub async fn since_version_13(play: &mut Play<'_>) {
     let started = play.ruled("Ledger.Evaluate", "agents", asked, "compute").await;
     let suspend = json!({"decision_id": started["decision_id"], "seq": started["seq"], "status": "suspended"});
     play.ruled("Execution.Complete", "agents", suspend, "allow").await;
+    facts(play).await;
+}
+
+/// Leaves a user's message, a fact, a budget's key, and a running call that keeps its arguments and the facts that it relied on.
+async fn facts(play: &mut Play<'_>) {
+    activate(play, "facts", FACTS).await;
+    let step = json!({"run_id": "run-facts", "subject": "agent-1", "kind": "user-input", "content": format!("Refund {MARKER}")});
+    play.ok("Runs.RecordStep", "agents", step).await;
+    let started = |tool: &str| {
+        let mut asked = with_id(call(tool, json!({"id": MARKER})));
+        (asked["environment"], asked["run_id"], asked["redeem"]) =
+            (json!("facts"), json!("run-facts"), with_id(json!({})));
+        asked
+    };
+    let found = play.ruled("Ledger.Evaluate", "agents", started("find"), "allow").await;
+    let complete = json!({"decision_id": found["decision_id"], "seq": found["seq"], "status": "success", "output": {"customer": MARKER}});
+    play.ruled("Execution.Complete", "agents", complete, "allow").await;
+    play.ruled("Ledger.Evaluate", "agents", started("refund"), "allow").await;
 }
 
 /// An approval with a condition, which a retry, a repeated call and its status all return.
@@ -175,8 +203,8 @@ async fn calls(play: &mut Play<'_>) {
 
 /// The payloads that hold [`MARKER`], with their entries. Fails if a kind of payload was left out.
 pub fn marked_payloads(store: &Store, tenant: &TenantId) -> Vec<(Seq, Hash)> {
-    // These hold no free text: sums and digests, names that the entry has too, and random bytes.
-    let mut roles = BTreeSet::from([ACCUMULATE_ROLE, ENVELOPE_ROLE, SALT_ROLE, VOTE_SALT_ROLE].map(str::to_owned));
+    // These hold no free text: names that the entry has too, and random bytes.
+    let mut roles = BTreeSet::from([ENVELOPE_ROLE, SALT_ROLE, VOTE_SALT_ROLE].map(str::to_owned));
     let mut marked = Vec::new();
     let leaves = (0..).map_while(|seq| store.entry(Seq(seq)).unwrap());
     for entry in leaves.map(|leaf| Entry::parse(&leaf).unwrap()).filter(|entry| entry.tenant == *tenant) {
