@@ -161,9 +161,7 @@ fn read_bundle(root: &Node, source: &[u8], files: &Files, d: &mut Diagnostics) -
     check_ids(&contracts, &rules, d);
     check_tool_names(&tools, &contracts, &rules, d);
     orchestration::check_tool_names(&orchestration, &tools, d);
-    let (budgets, mut rates) = budgets::read(&fields, (&mut patterns, &approvals), d);
-    rates.extend(budgets::of_capabilities(fields.items("principals", PRINCIPALS_MAX, &mut Diagnostics::default()), d));
-    budgets::check_tool_names(&budgets, &rates, &tools, d);
+    let (budgets, rates) = read_budgets(&fields, &tools, (&mut patterns, &approvals), d);
     // The sort is stable: within a layer and a priority the position in the source decides.
     rules.sort_by_key(|rule| (rule.layer, rule.priority));
     let mut bundle = CompiledBundle {
@@ -200,6 +198,19 @@ fn read_bundle(root: &Node, source: &[u8], files: &Files, d: &mut Diagnostics) -
     bundle.undeclared = Undeclared::of(&bundle.contracts, &bundle.rules, bundle.rego.as_ref());
     counted::check(&bundle, BUNDLE_COUNTED_BYTES_MAX, 0, d);
     Some(bundle)
+}
+
+/// The bundle's budgets and rates, including the rates of capabilities.
+fn read_budgets(
+    fields: &Fields<'_>,
+    tools: &BTreeMap<Arc<str>, Tool>,
+    settings: (&mut Patterns, &ApprovalSettings),
+    d: &mut Diagnostics,
+) -> (Vec<budgets::Budget>, Vec<budgets::Rate>) {
+    let (budgets, mut rates) = budgets::read(fields, settings, d);
+    rates.extend(budgets::of_capabilities(fields.items("principals", PRINCIPALS_MAX, &mut Diagnostics::default()), d));
+    budgets::check_tool_names(&budgets, &rates, tools, d);
+    (budgets, rates)
 }
 
 /// The bundle's facts, after checking each use of them.
