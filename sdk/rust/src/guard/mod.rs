@@ -346,7 +346,6 @@ impl Guard {
             fulfilled: fulfilled.into_iter().collect(),
             taint: labels,
             usage,
-            ..v1::CompleteRequest::default()
         };
         let send = |client: Client, request, deadline| async move {
             client.complete_as_redeemer(request, &permit.redemption, deadline).await
