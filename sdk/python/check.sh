@@ -3,6 +3,7 @@
 #
 # FOLDER is for everything that is made here: virtual environments, the wheel, caches. PROGRAMS has the built programs, against which
 # the tests run. With --frameworks the example agents run, too, in the newest or the oldest frameworks that they are written for.
+# So does the test of a spend cap on a cluster.
 set -euo pipefail
 source "$(dirname "$0")/../../scripts/tools.sh"
 begin_check 2 any "$@"
