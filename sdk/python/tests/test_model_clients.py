@@ -16,6 +16,7 @@ from conftest import Node
 from model_server import PRICES, ModelServer
 
 from assent_ledger import Assent, Denied, ReplayError, Undecided
+from assent_ledger.model_usage import api_of, counts_of
 
 CHAT: dict[str, Any] = {"model": "m", "messages": [{"role": "user", "content": "a secret"}], "max_tokens": 50}
 RESPONSE: dict[str, Any] = {"model": "m", "input": "a secret", "max_output_tokens": 50}
@@ -247,3 +248,12 @@ def test_invalid_options() -> None:
     for price in ({"input": 1}, {"input": 1, "output": -1}, {"input": 1, "output": 1, "cached": 1}):
         with pytest.raises(ValueError, match="the price of m"):
             Assent.offline().guard_model(object(), prices={"m": price})
+
+
+def test_tokens_that_are_only_in_the_total_are_output() -> None:
+    counts = counts_of({"prompt_tokens": 10, "completion_tokens": 5, "total_tokens": 900})
+    assert counts == {"input": 10, "cached_input": 0, "cache_write": 0, "output": 890}
+
+
+def test_the_name_of_a_deployment_makes_no_request_free() -> None:
+    assert api_of("POST", "/deployments/conversations/embeddings") == "embeddings"

@@ -61,9 +61,9 @@ export function unmetered(what: string): NotDecided {
 
 /** The API of a request, unless it runs no model. */
 export function apiOf(method: string, path: string): string | undefined {
-  if (method.toUpperCase() !== "POST" || FREE.test(path)) return undefined;
+  if (method.toUpperCase() !== "POST") return undefined;
   const api = Object.keys(OUTPUT_LIMITS).find(api => path.endsWith(`/${api}`));
-  if (!api) throw unmetered(`POST ${path}`);
+  if (!api && !FREE.test(path)) throw unmetered(`POST ${path}`);
   return api;
 }
 
@@ -190,6 +190,9 @@ function countsOf(usage: Json): Counts | undefined {
     output: usage.completion_tokens ?? usage.output_tokens ?? (usage.total_tokens === input ? 0 : NaN),
   };
   if (![input, ...Object.values(counts)].every(isAmount)) return undefined;
+  // Some compatible providers count reasoning only in the total.
+  const counted = Object.values(counts).reduce((sum, count) => sum + count);
+  if (isAmount(usage.total_tokens)) counts.output += Math.max(0, usage.total_tokens - counted);
   // Anthropic's totals omit compactions.
   for (const each of usage.iterations ?? []) {
     const more = (each.type === "compaction" && countsOf(each)) || {};

@@ -10,6 +10,7 @@ import Anthropic from "@anthropic-ai/sdk";
 import { Denied, ReplayError } from "assent-ledger";
 import OpenAI from "openai";
 import { ResponsesWS } from "openai/resources/responses/ws";
+import { apiOf, Exchange } from "../dist/model_usage.js";
 import { ModelServer, PRICES, USED } from "./support/model_server.js";
 import { TestNode } from "./support/node.js";
 
@@ -267,4 +268,14 @@ inRun("a replay sends nothing", async () => {
     ReplayError,
   );
   assert.equal(server.requests.length, 1);
+});
+
+test("tokens that are only in the total are charged", () => {
+  const exchange = new Exchange("chat/completions", JSON.stringify(CHAT), {});
+  exchange.read(JSON.stringify({ usage: { prompt_tokens: 10, completion_tokens: 5, total_tokens: 900 } }));
+  assert.equal(exchange.outcome()[1].tokens, 900);
+});
+
+test("the name of a deployment makes no request free", () => {
+  assert.equal(apiOf("POST", "/deployments/conversations/embeddings"), "embeddings");
 });

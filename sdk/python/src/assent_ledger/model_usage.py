@@ -72,9 +72,10 @@ def unmetered(what: str) -> Undecided:
 
 def api_of(method: str, path: str) -> str | None:
     """The API of a request, or `None` if it runs no model."""
-    if method != "POST" or FREE.search(path):
+    if method != "POST":
         return None
-    if api := next((api for api in OUTPUT_LIMITS if path.endswith(f"/{api}")), None):
+    api = next((api for api in OUTPUT_LIMITS if path.endswith(f"/{api}")), None)
+    if api or FREE.search(path):
         return api
     raise unmetered(f"POST {path}")
 
@@ -187,6 +188,9 @@ def counts_of(usage: Json) -> dict[str, int] | None:
     }
     if not all(map(is_amount, counts.values())):
         return None
+    # Some compatible providers count reasoning only in the total.
+    if is_amount(total := usage.get("total_tokens")):
+        counts["output"] += max(0, total - sum(counts.values()))
     # Anthropic's totals omit compactions.
     for each in usage.get("iterations") or []:
         if each.get("type") == "compaction" and (more := counts_of(each)):
