@@ -255,6 +255,8 @@ export interface ApprovalInfo {
   end_user?: string;
   environment?: string;
   expires?: string;
+  /** The facts that the escalating decision relied on, until the call starts. Only for approvers, admins and auditors. */
+  facts: Array<FactReference>;
   /** Arguments that an approver may change; empty for any. */
   fields: Array<string>;
   /** While pending: the arguments to be approved. Only for approvers, admins and auditors. */
@@ -268,6 +270,8 @@ export interface ApprovalInfo {
   on_behalf_of: Array<string>;
   /** The latest question of an approver. Only for approvers, admins and auditors. */
   question?: string;
+  /** The reasons that budgets and Rego recorded with that decision. Only for approvers, admins and auditors. */
+  reasons: Array<string>;
   /** The number of approvers who must agree. */
   required: number;
   /** Roles that must each be held by one of the approvers; empty for any approver. */
@@ -417,6 +421,16 @@ export interface KeyChange {
   retirement?: string;
   /** Alternative to `retirement`: its bytes in base64. */
   retirement_base64?: string;
+}
+
+/** A fact, or a message of the user, that a policy has read. */
+export interface FactReference {
+  /** The fact's name; empty for a message of the user. */
+  fact?: string;
+  /** Absent if the policy read the whole table; empty for a fact without keys. */
+  key?: string;
+  /** Position of the outcome or step that supplied it; 0 for a whole table, or if the key was absent. */
+  seq: number;
 }
 
 /** The remainder of a caller's own budgets; an absent budget is unlimited. */

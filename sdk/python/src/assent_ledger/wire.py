@@ -16,6 +16,14 @@ class Detail(TypedDict, total=False):
     value: str
 
 
+class FactReference(TypedDict, total=False):
+    """A fact, or a message of the user, that a policy has read."""
+
+    fact: str
+    key: str
+    seq: Required[int]
+
+
 class ApprovalInfo(TypedDict, total=False):
     agreed: Required[list[str]]
     answer: str
@@ -27,6 +35,7 @@ class ApprovalInfo(TypedDict, total=False):
     end_user: str
     environment: str
     expires: str
+    facts: Required[list[FactReference]]
     fields: Required[list[str]]
     inputs: object
     inputs_base64: str
@@ -34,6 +43,7 @@ class ApprovalInfo(TypedDict, total=False):
     modified: Required[bool]
     on_behalf_of: Required[list[str]]
     question: str
+    reasons: Required[list[str]]
     required: Required[int]
     roles: Required[list[str]]
     run_id: str
