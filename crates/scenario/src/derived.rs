@@ -89,9 +89,8 @@ pub async fn derive_attacks(source: &[u8], cases: &[Scenario]) -> Result<Derived
             calls.extend(search.permitted_as_any(tool, subject, &identities, &candidates).await?);
         }
         if calls.is_empty() {
-            let needs_facts = search.denial.contains("FACT_MISSING");
-            let advice = if needs_facts { "write attacks with its look-up" } else { "add one to the test cases" };
-            let why = format!("no permitted call was found ({}); {advice}", search.denial);
+            let other = if bundle.uses_facts() { ", or write your own attacks if it needs facts" } else { "" };
+            let why = format!("no permitted call was found ({}); add one to the test cases{other}", search.denial);
             derived.skipped.push((tool.name().to_owned(), why));
             continue;
         }

@@ -8,7 +8,7 @@ use assent_bundles::text::{NotText, decode, paste_hint};
 use serde::Deserialize;
 
 use super::model::Scenario;
-use super::unheard;
+use super::{shorthand, unheard};
 
 /// Why a scenario file cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -63,8 +63,10 @@ pub(super) fn load_text(
     default: Option<&[u8]>,
 ) -> Result<Vec<Scenario>, LoadError> {
     let malformed = |message: String| LoadError::Malformed { path: path.to_owned(), message };
-    let mut file: File =
-        serde_saphyr::from_str(text).map_err(|error| malformed(format!("{error}{}", paste_hint(text))))?;
+    let mut file: File = serde_saphyr::from_str(text).map_err(|error| {
+        let message = error.to_string();
+        malformed(format!("{message}{}{}", shorthand::hint(&message), paste_hint(text)))
+    })?;
     for scenario in &mut file.scenarios {
         scenario.path = path.to_owned();
         let of_scenario = |what: unheard::FieldError| malformed(format!("`{}`: {what}", scenario.name));

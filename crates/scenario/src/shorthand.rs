@@ -6,6 +6,12 @@ use super::answer::Answer;
 use super::model::{Action, CompleteStep, END_USER, EvaluateStep, RecordStepStep, RedeemStep, Scenario, Step};
 use super::run::Driver;
 
+/// A note for a parser's error about one of these keys, which authors tend to write inside `evaluate`.
+pub(super) fn hint(error: &str) -> String {
+    let key = ["said", "end_user", "result"].into_iter().find(|key| error.contains(&format!("unknown field `{key}`")));
+    key.map(|key| format!("\nnote: `{key}` is a key of the step; write it next to `evaluate`")).unwrap_or_default()
+}
+
 /// Records the user's words, and then requests the decision. If the words are refused, so is the step.
 pub(super) async fn evaluate<D: Driver>(
     driver: &mut D,

@@ -122,6 +122,7 @@ mod tests {
             ("{advance: {as: agent-1, seconds: 1}}", "agent-1"),
             ("{advance: {to: noon}}", "noon"),
             ("{advance: {to: '12:00', seconds: 1}}", "seconds"),
+            ("{evaluate: {tool: t, result: 1}}", "next to `evaluate`"),
             ("{tick: {}, said: hello}", "`said`"),
             ("{evaluate: {tool: t, check_only: true}, result: 1}", "`result`"),
         ] {
