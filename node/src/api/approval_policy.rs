@@ -32,8 +32,8 @@ pub(super) fn read(
     let Some(Record::ActiveBundle(active)) = active.as_deref() else { return Ok(ApprovalPolicyResponse::default()) };
     let keys = [StateKey::Bundle(active.bundle), StateKey::RuntimeRules(tenant.clone(), approval.environment.clone())];
     let documents: Vec<Value> = keys.iter().filter_map(|key| document(&*state.get(key)?)).collect();
-    let items = |section| documents.iter().filter_map(move |document| document.get(section)?.as_array()).flatten();
-    let tool = items("tools").find(|tool| text(tool, "name") == Some(approval.tool.as_str()));
+    let lists = |section| documents.iter().filter_map(move |document| document.get(section)?.as_array());
+    let tool = lists("tools").flatten().find(|tool| text(tool, "name") == Some(approval.tool.as_str()));
     let bundle = state.bundle(&active.bundle);
     let roles = bundle.as_deref().zip(caller.subject.as_deref()).map(|(bundle, subject)| bundle.roles(subject));
     let declared = subjects(approval).filter_map(|subject| Some(bundle.as_deref()?.owner(subject)?.to_owned()));
@@ -48,7 +48,7 @@ pub(super) fn read(
     owners.dedup();
     Ok(ApprovalPolicyResponse {
         tool: tool.map(declaration).unwrap_or_default(),
-        reasons: items("rules").filter_map(reason).collect(),
+        reasons: lists("rules").flat_map(|rules| rules.iter().zip(1..)).filter_map(reason).collect(),
         caller_roles: roles.into_iter().flatten().map(str::to_owned).collect(),
         owners,
     })
@@ -89,8 +89,24 @@ fn declaration(tool: &Value) -> String {
         .to_string()
 }
 
-fn reason(rule: &Value) -> Option<Detail> {
+/// In the short form, a rule without an id is named after its position.
+fn reason((rule, number): (&Value, usize)) -> Option<Detail> {
     let value = ["reason", "description", "name"].into_iter().find_map(|key| text(rule, key))?.to_owned();
-    let name = text(rule, "id").filter(|_| text(rule, "decision") == Some("escalate"))?.to_owned();
-    Some(Detail { name, value })
+    let name = text(rule, "id").map_or_else(|| format!("rule-{number}"), str::to_owned);
+    (text(rule, "decision") == Some("escalate")).then_some(Detail { name, value })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::reason;
+
+    #[test]
+    fn a_rule_without_an_id_is_named_after_its_position() {
+        let name = |rule| reason((&rule, 3)).map(|detail| detail.name);
+        assert_eq!(name(json!({"decision": "escalate", "reason": "large"})).as_deref(), Some("rule-3"));
+        assert_eq!(name(json!({"id": "big", "decision": "escalate", "reason": "large"})).as_deref(), Some("big"));
+        assert_eq!(name(json!({"decision": "deny", "reason": "large"})), None);
+    }
 }
