@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the commands of the README, the quick start and the single-node walkthrough, and checks the installation page:
+# Runs the README, the quick start, the single-node walkthrough, the policy recipes and the support example, and checks the installation page:
 #
 #   check.sh DIRECTORY PROGRAMS
 #
@@ -15,6 +15,7 @@ trap 'wait; cat "$log"; rm -f "$log"' EXIT
 "$python" readme.py "$programs" >"$log" 2>&1 &
 readme=$!
 PYTHONPATH=$work/site "$python" quick_start.py "$programs"
+PYTHONPATH=$work/site "$python" recipes.py "$programs"
 "$python" local_node.py "$programs"
 "$python" install.py
 wait "$readme"
