@@ -12,7 +12,7 @@ set -euo pipefail
 SUITES=(
     'storage lifecycle'
     'alerts mixed-versions chaos image kubernetes'
-    'doors mcp-servers tracing siem agentdojo full-disk compat fuzz'
+    'doors mcp-servers tracing siem agentdojo tau full-disk compat fuzz'
     'frameworks-typescript frameworks-typescript-oldest frameworks-python frameworks-python-oldest packages keys'
 )
 if [[ $* == --list ]]; then
@@ -133,6 +133,10 @@ case $1 in
         tests/siem/check.sh "$target/siem" "$debug" "$target/feed-samples.jsonl"
         ;;
     storage) tests/s3/check.sh "$target/s3" "$debug" ;;
+    tau)
+        [[ -n ${ASSENT_TAU_BENCHMARKS:-} ]] || skip "needs ASSENT_TAU_BENCHMARKS, a directory with the checkouts tau-bench and tau2-bench"
+        tests/tau/check.sh "$target/tau" "$debug" "$ASSENT_TAU_BENCHMARKS"
+        ;;
     tracing)
         # Outside of the pipeline, which would hide a skip.
         tests/tracing/collector.sh
