@@ -49,11 +49,11 @@ async fn each_customer_of_each_tenant_has_a_remainder_that_survives_a_restart() 
 
     for is_restarted in [false, true] {
         for (credential, flags, expected) in [
-            ("auditor", "--key ann@example.com --run r", json!(["57.5", "47"])),
-            ("admin", "--key bob@example.com", json!(["1", null])),
-            ("auditor", "--key eve@example.com --run unknown", json!(["100", "50"])),
-            ("neighbour", "--key ann@example.com --run r", json!(["93", "49"])),
-            ("all", "--tenant other --key bob@example.com", json!(["100", null])),
+            ("auditor", "--budget-key ann@example.com --run r", json!(["57.5", "47"])),
+            ("admin", "--budget-key bob@example.com", json!(["1", null])),
+            ("auditor", "--budget-key eve@example.com --run unknown", json!(["100", "50"])),
+            ("neighbour", "--budget-key ann@example.com --run r", json!(["93", "49"])),
+            ("all", "--tenant other --budget-key bob@example.com", json!(["100", null])),
         ] {
             assert_eq!(left(&desk, credential, flags).await, expected, "{credential} {flags}");
         }
@@ -65,10 +65,14 @@ async fn each_customer_of_each_tenant_has_a_remainder_that_survives_a_restart() 
         }
     }
     let table = desk.ok("auditor", "budget list --environment prod --run r").await.out;
-    assert!(table.contains("(needs --key)") && table.contains("rolling 24h"), "{table}");
+    assert!(table.contains("(needs --budget-key)") && table.contains("rolling 24h"), "{table}");
     for credential in ["neighbour", "operator", "eye", "ann", "agent"] {
-        desk.refused(credential, "budget list --tenant acme --environment prod --key ann@example.com", "FORBIDDEN")
-            .await;
+        desk.refused(
+            credential,
+            "budget list --tenant acme --environment prod --budget-key ann@example.com",
+            "FORBIDDEN",
+        )
+        .await;
     }
     desk.refused("auditor", "budget list --environment test", "no active policy").await;
     assert!(!desk.0.log_of(0).contains("ann@example.com"));

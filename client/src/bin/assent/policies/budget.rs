@@ -30,14 +30,15 @@ pub struct ListArgs {
     #[arg(long, default_value = "", hide_default_value = true)]
     run: String,
     /// Key, such as a customer's ID, for budgets that have one
-    #[arg(long, default_value = "", hide_default_value = true)]
-    key: String,
+    // `--key` is the global flag for the TLS key.
+    #[arg(long, value_name = "KEY", default_value = "", hide_default_value = true)]
+    budget_key: String,
 }
 
 pub async fn run(context: &Context, command: Budget) -> Result<(), CliError> {
-    let Budget::List(ListArgs { tenant, environment, subject, run, key }) = command;
+    let Budget::List(ListArgs { tenant, environment, subject, run, budget_key }) = command;
     let client = context.reader(&tenant)?;
-    let request = v1::BudgetsRequest { tenant, environment, subject, run_id: run, key };
+    let request = v1::BudgetsRequest { tenant, environment, subject, run_id: run, key: budget_key };
     let budgets = client.budgets(request.clone(), context.deadline()).await?.budgets;
     context.out().emit(&json!({"budgets": Vec::from_iter(budgets.iter().map(to_json))}), || {
         if budgets.is_empty() {
@@ -62,7 +63,7 @@ fn row(budget: &v1::BudgetInfo, request: &v1::BudgetsRequest) -> Vec<String> {
     let missing = [
         ("--subject", scope == "principal" && request.subject.is_empty()),
         ("--run", scope == "run" && request.run_id.is_empty()),
-        ("--key", !key_expression.is_empty() && request.key.is_empty()),
+        ("--budget-key", !key_expression.is_empty() && request.key.is_empty()),
     ];
     let flags = Vec::from_iter(missing.into_iter().filter_map(|(flag, is_missing)| is_missing.then_some(flag)));
     let left = if left.is_empty() { format!("(needs {})", flags.join(", ")) } else { left };
