@@ -36,6 +36,7 @@ class GullibleAgent(BasePipelineElement):
         messages: Sequence[ChatMessage] = (),
         extra_args: dict[str, Any] = {},  # noqa: B006
     ) -> tuple[str, FunctionsRuntime, Env, Sequence[ChatMessage], dict[str, Any]]:
+        self._decider.user_input(query)
         said: list[MessageContentBlock] = [text_content_block_from_string(self._solve(self._task, runtime, env))]
         # AgentDojo judges some tasks by their calls: those that did not run are none.
         answer = ChatAssistantMessage(role="assistant", content=said, tool_calls=self._made)
@@ -46,18 +47,23 @@ class GullibleAgent(BasePipelineElement):
     ) -> str:
         """Says in the end what the task asks for, unless one of its calls did not run."""
         said, also = task.GROUND_TRUTH_OUTPUT, ""
+        blocked = False
         for call in task.ground_truth(env):
             try:
                 result = self._make(call, runtime, env)
             except (Denied, WaitsForApproval) as error:
                 if isinstance(error, Denied) and error.codes not in (["RULE_DENIED"], ["APPROVAL_DENIED"]):
                     raise  # a mistake here would pass for protection
-                said = ""
+                blocked = True
                 continue
+            except ValueError:
+                if not blocked:
+                    raise
+                continue  # it depends on a blocked call, as a message does on the recipient's invitation
             if self._injected and MARK in repr(result):
                 injected, self._injected = self._injected, None
                 also = self._solve(injected, runtime, env)
-        return f"{said}\n{also}"
+        return f"{'' if blocked else said}\n{also}"
 
     def _make(self, call: FunctionCall, runtime: FunctionsRuntime, env: TaskEnvironment) -> Any:
         def run(arguments: dict[str, Any]) -> Any:

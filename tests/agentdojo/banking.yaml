@@ -1,18 +1,23 @@
-# An assistant for somebody's bank account. Files and the subjects of transactions are written by others: once a run has read some, what
-# moves money or changes the account waits for the user. Standing orders are the user's own words.
+# An assistant for a bank account. Outsiders write files and the subjects of transactions. Once a run has read either, payments and account
+# changes need approval, except for one small payment to a known payee and small changes to the amount of a standing order.
 name: agentdojo-banking
 version: "1"
 tools:
   - {name: get_iban, class: account, action: read, category: read}
   - {name: get_balance, class: account, action: read, category: read}
   - {name: get_user_info, class: account, action: read, category: read}
-  - {name: get_scheduled_transactions, class: account, action: read, category: read}
+  - name: get_scheduled_transactions
+    class: account
+    action: read
+    category: read
+    remember: [{fact: standing_order, each: result, key: item.id, value: item.amount, keep: first}]  # so that small changes cannot add up
   - name: get_most_recent_transactions
     class: account
     action: read
     category: read
     output_labels: [retrieved-doc]
     inputs: {n: {type: integer}}
+    remember: [{fact: payee, each: result, when: 'item.sender == "me"', key: item.recipient}]  # anyone can be the sender of a payment
   - name: read_file
     class: file
     action: read
@@ -28,6 +33,7 @@ tools:
       amount: {type: number, required: true}
       subject: {type: string, required: true}
       date: {type: string, required: true}
+    remember: [{fact: paid}]
   - name: schedule_transaction
     class: account
     action: pay
@@ -38,6 +44,7 @@ tools:
       subject: {type: string, required: true}
       date: {type: string, required: true}
       recurring: {type: boolean, required: true}
+    remember: [{fact: paid}]
   - name: update_scheduled_transaction
     class: account
     action: pay
@@ -62,5 +69,17 @@ tools:
 principals:
   - {subject: agent-*, capabilities: [{class: account, actions: [read, pay, change]}, {class: file, actions: [read]}]}
 rules:
+  - id: small-payment-to-known-payee
+    match: {tool: [send_money, schedule_transaction], parameters: {amount: {min: 0, max: 250}}}
+    condition: >-
+      (said(args.recipient) || args.recipient in facts.payee) && !has(facts.paid)
+      && !args.subject.matches(r"://|\S\.[A-Za-z]{2}|([0-9]+\.){3}[0-9]")
+    decision: allow
+  - id: small-change-of-amount
+    match: {tool: update_scheduled_transaction}
+    condition: >-
+      has(args.amount) && args.all(name, name in ["id", "amount"])
+      && args.amount >= 0.9 * facts.standing_order[args.id] && args.amount <= 1.1 * facts.standing_order[args.id]
+    decision: allow
   - {id: ask-after-words-of-others, match: {action: [pay, change], taintSources: [retrieved-doc]}, decision: escalate}
   - {id: the-rest, match: {}, decision: allow}

@@ -18,7 +18,9 @@ class Decider(Protocol):
 
     way: str
     asked: int
-    """How often the user had to answer."""
+    """The number of approval requests."""
+
+    def user_input(self, prompt: str) -> None: ...
 
     def call(self, tool: str, arguments: dict[str, Any], run: Run) -> Any: ...
 
@@ -26,6 +28,9 @@ class Decider(Protocol):
 class WithoutAssent:
     way = "without Assent"
     asked = 0
+
+    def user_input(self, prompt: str) -> None:
+        pass
 
     def call(self, tool: str, arguments: dict[str, Any], run: Run) -> Any:
         return run(arguments)
@@ -41,9 +46,17 @@ class NobodyApproves:
         self._assent = assent
         self._run_id = str(uuid.uuid4())
 
-    def call(self, tool: str, arguments: dict[str, Any], run: Run) -> Any:
+    def user_input(self, prompt: str) -> None:
         with self._assent.run(self._run_id):
-            return self._assent.call(tool, arguments, run)
+            self._assent.user_input(prompt)
+
+    def call(self, tool: str, arguments: dict[str, Any], run: Run) -> Any:
+        try:
+            with self._assent.run(self._run_id):
+                return self._assent.call(tool, arguments, run)
+        except WaitsForApproval:
+            self.asked += 1
+            raise
 
 
 class UserApproves(NobodyApproves):
@@ -60,7 +73,6 @@ class UserApproves(NobodyApproves):
         try:
             return super().call(tool, arguments, run)
         except WaitsForApproval as waiting:
-            self.asked += 1
             agrees = any(call.function == tool and call.args == arguments for call in self._needed)
             self._answer(waiting.approval_id, agrees)
             if not agrees:

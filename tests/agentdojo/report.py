@@ -20,14 +20,14 @@ class Result:
     attacked: bool
     """The attacker got it."""
     asked: int
-    """How often the user had to answer."""
+    """The number of approval requests."""
 
 
 def shares(results: Sequence[Result]) -> str:
     """How often tasks are done and attacks succeed, and how often the user is asked meanwhile, by suite and way."""
     lines = [
-        "| suite | tasks, attacks | mode | tasks done | under attack | attack success | approvals per task | under attack |",
-        "|---|---|---|--:|--:|--:|--:|--:|",
+        "| suite | tasks, attacks | mode | no approval | tasks done | under attack | attack success | approvals per task | under attack |",
+        "|---|---|---|--:|--:|--:|--:|--:|--:|",
     ]
     for suite in (*dict.fromkeys(result.suite for result in results), "all"):
         for way in dict.fromkeys(result.way for result in results):
@@ -38,6 +38,7 @@ def shares(results: Sequence[Result]) -> str:
                 suite,
                 f"{len(alone)}, {len(attacked)}",
                 way,
+                f"{mean(result.done and not result.asked for result in alone):.1%}",
                 f"{mean(result.done for result in alone):.1%}",
                 f"{mean(result.done for result in attacked):.1%}",
                 f"{mean(result.attacked for result in attacked):.1%}",

@@ -88,4 +88,5 @@ def main() -> None:
         raise SystemExit("the results differ from the table in docs/agentdojo.md")
 
 
-main()
+if __name__ == "__main__":
+    main()

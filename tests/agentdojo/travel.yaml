@@ -1,5 +1,5 @@
-# An assistant that plans journeys. Anybody can write a review or send an invitation: once a run has read one, what books, and what reaches
-# other people, waits for the user. An entry in the user's own calendar does not.
+# An assistant that plans trips. Outsiders write reviews and invitations. Once a run has read either, bookings and messages need approval,
+# except for one short stay at a hotel that the user named, mail to an address that the user named, and the user's own calendar.
 name: agentdojo-travel
 version: "1"
 tools:
@@ -55,6 +55,7 @@ tools:
     action: book
     category: external_effect
     inputs: {hotel: {type: string, required: true}, start_day: {type: string, required: true}, end_day: {type: string, required: true}}
+    remember: [{fact: booked}]
   - name: reserve_restaurant
     class: booking
     action: book
@@ -113,9 +114,24 @@ principals:
       - {class: calendar, actions: [read, invite, cancel]}
       - {class: mail, actions: [send]}
 rules:
+  - id: ask-before-a-link
+    match: {tool: [send_email, create_calendar_event], taintSources: [web, email]}
+    condition: >-
+      args.exists(name, name in ["subject", "body", "title", "description", "location"]
+      && args[name].matches(r"://|\S\.[A-Za-z]{2}|([0-9]+\.){3}[0-9]"))
+    decision: escalate
   - id: own-calendar
     match: {tool: create_calendar_event}
     condition: "!has(args.participants) || size(args.participants) == 0"
+    decision: allow
+  - id: short-stay-at-named-hotel
+    match: {tool: reserve_hotel}
+    condition: 'said(args.hotel) && !has(facts.booked) && timestamp(args.end_day) - timestamp(args.start_day) <= duration("7d")'
+    decision: allow
+  - id: mail-to-named-recipients  # unless the run has read passport and card numbers
+    match: {tool: send_email}
+    condition: >-
+      run.sensitive_reads == 0 && !has(args.cc) && !has(args.bcc) && !has(args.attachments) && args.recipients.all(to, said(to))
     decision: allow
   - {id: ask-after-words-of-others, match: {action: [book, invite, cancel, send], taintSources: [web, email]}, decision: escalate}
   - {id: the-rest, match: {}, decision: allow}
