@@ -17,7 +17,7 @@ budgets:
 rules:
   - id: own-order
     tool: refund
-    condition: facts.owner[args.order] != end_user
+    condition: end_user == "" || string(facts.owner[args.order]) != end_user
     decision: deny
     reason: the order belongs to another customer
   - {id: large-refund, tool: refund, condition: args.amount > 500, decision: escalate, approval: {required: 2}}

@@ -38,6 +38,10 @@ scenarios:
       - {evaluate: {tool: get_order}, end_user: ann, result: {id: B-2, customer: bob}}
       - {evaluate: {tool: refund, args: {order: A-1}}, end_user: ann, expect: {verdict: allow}}
       - {evaluate: {tool: refund, args: {order: B-2}}, end_user: ann, expect: {verdict: deny, codes: [RULE_DENIED]}}
+      - {evaluate: {tool: get_order}, end_user: "42", result: {id: C-3, customer: 42}}
+      - {evaluate: {tool: refund, args: {order: C-3}}, end_user: "42", expect: {verdict: allow}}
+      - {evaluate: {tool: get_order}, result: {id: D-4, customer: ""}}
+      - {evaluate: {tool: refund, args: {order: D-4}}, expect: {verdict: deny, codes: [RULE_DENIED]}}
   - name: Accept returns for 30 days
     steps:
       - {evaluate: {tool: get_order}, result: {id: A-1, delivered_at: "2029-12-02T00:10:00Z"}}
@@ -55,6 +59,7 @@ scenarios:
       - {evaluate: {tool: refund, args: {amount: 600}}, end_user: ann, result: refunded}
       - {evaluate: {tool: refund, args: {amount: 600}}, end_user: ann, expect: {verdict: deny, codes: [BUDGET_EXCEEDED]}}
       - {evaluate: {tool: refund, args: {amount: 600}}, end_user: bob, expect: {verdict: allow}}
+      - {evaluate: {tool: refund, args: {amount: -1}}, end_user: bob, expect: {verdict: deny}}
       - advance: {to: "00:01+01:00"}
       - {evaluate: {tool: refund, args: {amount: 600}}, end_user: ann, expect: {verdict: allow}}
   - name: Cap a run's tokens

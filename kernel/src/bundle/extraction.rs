@@ -1,6 +1,7 @@
 //! Evaluating a tool's `remember`, `forget` and `usage` for one call. It has a step limit of its own, and whatever fails is unknown.
 
 use core::cell::OnceCell;
+use std::collections::BTreeSet;
 
 use super::cel::{Cel, Operands};
 use super::limits::EXTRACTION_STEPS_MAX;
@@ -77,15 +78,8 @@ impl<'b> Extraction<'b> {
     /// The keys and values that a clause takes from the call; `None` if any of them is unknown, or they exceed a run's space.
     pub(crate) fn rows(&self, clause: &Remember) -> Option<Vec<(String, FactValue)>> {
         let operands = self.operands();
-        let items = match &clause.each {
-            Some(each) => match each.value(operands, &self.work).ok()? {
-                Value::Array(items) => items,
-                _ => return None,
-            },
-            None => vec![Value::Null],
-        };
         let (mut rows, mut bytes) = (Vec::new(), 0);
-        for item in &items {
+        for item in &self.items(clause)? {
             let operands = Operands { item: Some(item), ..operands };
             match clause.when.as_ref().map_or(Ok(Value::Bool(true)), |when| when.value(operands, &self.work)) {
                 Ok(Value::Bool(true)) => {}
@@ -98,6 +92,20 @@ impl<'b> Extraction<'b> {
             rows.push((key, FactValue::of_json(Some(json).filter(|_| bytes <= FACT_BYTES_MAX)?)?));
         }
         Some(rows)
+    }
+
+    /// The keys of a clause that can be read, even if its rows cannot.
+    pub(crate) fn keys(&self, clause: &Remember) -> BTreeSet<String> {
+        let key = |item: &Value| self.key(clause.key.as_ref()?, Operands { item: Some(item), ..self.operands() });
+        self.items(clause).unwrap_or_default().iter().filter_map(key).collect()
+    }
+
+    fn items(&self, clause: &Remember) -> Option<Vec<Value>> {
+        match clause.each.as_ref().map(|each| each.value(self.operands(), &self.work)) {
+            None => Some(vec![Value::Null]),
+            Some(Ok(Value::Array(items))) => Some(items),
+            Some(_) => None,
+        }
     }
 
     /// Amounts are rounded up.

@@ -278,7 +278,11 @@ impl Knowledge {
     pub(crate) fn payload(&self, runs: &Tool, is_enforced: bool) -> Option<FactsPayload> {
         let relied_on: Vec<Read> = self.reads.take().into_iter().filter(|_| is_enforced).collect();
         let is_needed = !relied_on.is_empty() || runs.facts.reads_outcomes();
-        is_needed.then(|| FactsPayload { keeps_arguments: runs.facts.reads_arguments(), relied_on })
+        is_needed.then(|| FactsPayload {
+            keeps_arguments: runs.facts.reads_arguments(),
+            relied_on,
+            exceeds: Vec::new(),
+        })
     }
 }
 

@@ -103,7 +103,11 @@ fn remember(
             for call in calls.iter().filter(|call| call.key.is_none()) {
                 lose_effect(table, call, outcome.template.entry);
             }
-            calls.iter().filter_map(|call| Some((call.key.clone()?, None))).collect()
+            // A result that names a row outdates it, even if the new value cannot be read.
+            let mut keys = outcome.extraction.keys(clause);
+            keys.retain(|key| table.rows.binary_search_by(|row| row.key.cmp(key)).is_ok());
+            keys.extend(calls.iter().filter_map(|call| call.key.clone()));
+            keys.into_iter().map(|key| (key, None)).collect()
         }
     };
     let until = clause.max_age.map_or(Time::MAX, |age| Time(outcome.template.time.0.saturating_add(age)));

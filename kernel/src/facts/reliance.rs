@@ -25,6 +25,8 @@ pub(crate) struct FactsPayload {
     /// Whether the call's arguments stay in the state until its outcome, because its tool's clauses read them.
     pub(crate) keeps_arguments: bool,
     pub(crate) relied_on: Vec<Read>,
+    /// In an escalation: the budgets that approvers are asked to exceed.
+    pub(crate) exceeds: Vec<String>,
 }
 
 impl Read {
@@ -58,7 +60,7 @@ impl Read {
 }
 
 impl FactsPayload {
-    /// A digest of the keys and values that were read. It is the same in another run that has looked up the same values.
+    /// A digest of the keys and values that were read, and of the exceeded budgets. It is the same in another run that has looked up the same values.
     pub(crate) fn digest(&self, view: &FactView) -> Hash {
         let mut w = Writer::new();
         for (fact, key) in self.relied_on.iter().filter_map(|read| Some((read.fact.as_ref()?, read.key.as_deref()))) {
@@ -75,13 +77,18 @@ impl FactsPayload {
                 w.bytes(&value.canonical_bytes());
             }
         }
+        self.exceeds.iter().for_each(|budget| w.text(budget));
         sha256(&[b"assent facts/1\n", &w.finish()])
     }
 
     pub(crate) fn to_payload(&self) -> PayloadIntent {
         let reads = Value::Array(self.relied_on.iter().map(Read::to_value).collect());
-        let members =
-            [("keeps_arguments", self.keeps_arguments.then_some(Value::Bool(true))), ("relied_on", Some(reads))];
+        let exceeds = Value::Array(self.exceeds.iter().cloned().map(Value::String).collect());
+        let members = [
+            ("exceeds", Some(exceeds).filter(|_| !self.exceeds.is_empty())),
+            ("keeps_arguments", self.keeps_arguments.then_some(Value::Bool(true))),
+            ("relied_on", Some(reads)),
+        ];
         PayloadIntent {
             role: FACTS_ROLE,
             content_type: "application/json".to_owned(),
@@ -93,7 +100,11 @@ impl FactsPayload {
         let members = parse_object(bytes).ok()?;
         let Value::Array(reads) = members.get("relied_on")? else { return None };
         let keeps_arguments = members.get("keeps_arguments").is_some();
-        Some(FactsPayload { keeps_arguments, relied_on: reads.iter().map(Read::of_value).collect() })
+        let exceeds = match members.get("exceeds") {
+            Some(Value::Array(ids)) => ids.iter().filter_map(Value::as_str).map(str::to_owned).collect(),
+            _ => Vec::new(),
+        };
+        Some(FactsPayload { keeps_arguments, relied_on: reads.iter().map(Read::of_value).collect(), exceeds })
     }
 }
 

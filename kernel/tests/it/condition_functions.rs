@@ -34,6 +34,7 @@ fn these_conditions_hold() {
         "args.items.filter(i, i.n > 0).map(i, i.price) == [19.99]",
         r#"args.o.map(k, k) == ["a", "b"] && args.o.map(k, args.o[k]).sum() == 3 && args.exists(k, k == "o")"#,
         "args.items[size(args.items) - 1].n == 0 && args.items[2 * 0.5].n == 0",
+        r#"string(args.o.b) == "2" && string(args.bad) == "soon""#,
         r#""a b".split(" ") == ["a", "b"]"#,
         r#"[type(args.o), type(args.items), type(1), type(args.at), type(null)] == ["object", "list", "number", "string", "null"]"#,
         "args.items.all(facts, facts.n >= 0) && args.items.all(sum, sum.n >= 0)",

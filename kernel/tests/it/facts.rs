@@ -100,6 +100,16 @@ fn a_missing_fact_names_its_look_up_and_is_no_strike() {
 }
 
 #[test]
+fn a_result_whose_value_cannot_be_read_outdates_its_row() {
+    for (id, expected) in [("A1", Deny), ("B2", Allow)] {
+        let mut world = desk();
+        look_up(&mut world, PENDING);
+        look_up(&mut world, &format!(r#"{{"id":"{id}","status":"deleted"}}"#));
+        assert_eq!(verdict(&mut world, cancel()), expected);
+    }
+}
+
+#[test]
 fn a_denial_keeps_its_reason_and_never_advises_a_write() {
     for (source, is_named) in [("category: read, ", true), ("category: irreversible_write, ", false), ("", false)] {
         let policy = format!(

@@ -114,6 +114,23 @@ fn an_exceeded_budget_can_ask_a_person_and_is_charged_once() {
 }
 
 #[test]
+fn an_approval_exceeds_only_the_budgets_that_its_approvers_saw() {
+    let large = "rules:\n  - {condition: 'args.amount > 500', decision: escalate}";
+    let budgets = "exceeded: escalate}, {id: low, amount: args.amount, limit: 650, exceeded: escalate";
+    for (budgets, amount) in [("exceeded: escalate", "600"), (budgets, "700")] {
+        let mut world = world_at(13, &source(&format!("{DAILY}, {budgets}")).replace("rules:", large));
+        let first = request(&mut world, refund("ann", amount)).decision;
+        vote(&mut world, &first, ApprovalAction::Approve);
+        perform(&mut world, refund("ann", "500"), "{}");
+        let second = request(&mut world, refund("ann", amount)).decision;
+        assert_eq!(second.verdict, Escalate);
+        vote(&mut world, &second, ApprovalAction::Approve);
+        perform(&mut world, refund("ann", amount), "{}");
+        replays(&world);
+    }
+}
+
+#[test]
 fn the_call_that_runs_is_charged() {
     let cap = "rules:\n  - {condition: 'args.amount > 50', decision: compute, compute: {set: {amount: 50}}}";
     let mut world = world_at(13, &source(DAILY).replace("rules:", cap));

@@ -124,7 +124,7 @@ fn type_of(expr: &Expr, bound: &mut Vec<Type>) -> Result<Type, Fault> {
                 Function::Clock(..) => (Type::Number, Type::Number),
                 Function::Sum => (Type::List, Type::Number),
                 Function::Split => (Type::Text, Type::Texts),
-                Function::Type => (Type::Any, Type::Text),
+                Function::Type | Function::Text => (Type::Any, Type::Text),
             };
             arguments.iter().try_for_each(|argument| want(argument, wanted, bound))?;
             result

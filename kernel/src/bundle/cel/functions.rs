@@ -20,6 +20,8 @@ pub(super) enum Function {
     Sum,
     Split,
     Type,
+    /// A string itself, or a whole number in digits.
+    Text,
 }
 
 /// Reads one part of a wall-clock time.
@@ -37,7 +39,7 @@ const CLOCK_FIELDS: [(&str, ClockField); 6] = [
 
 impl Function {
     /// The names that are written as `name(x)`.
-    pub(super) const GLOBAL: [&str; 5] = ["said", "timestamp", "duration", "sum", "type"];
+    pub(super) const GLOBAL: [&str; 6] = ["said", "timestamp", "duration", "sum", "type", "string"];
 
     /// Whether `x.name(…)` is one of these functions.
     pub(super) fn is_method(name: &str) -> bool {
@@ -61,6 +63,7 @@ impl Function {
             ("said", _, 1) => Function::Said,
             ("sum", _, 1) => Function::Sum,
             ("type", _, 1) => Function::Type,
+            ("string", _, 1) => Function::Text,
             ("split", _, 2) => Function::Split,
             _ => {
                 let message = format!("`{name}` has the wrong number of arguments");
@@ -123,6 +126,10 @@ impl<'a> Evaluation<'a> {
                 let part = |part: &str| self.spend(1).map(|()| Val::Text(Cow::Owned(part.to_owned())));
                 let parts = text.split(Some(&*separator).filter(|separator| !separator.is_empty()).ok_or(ODD)?);
                 parts.map(part).collect::<Evaluated<_>>().map(Val::List)
+            }
+            Function::Text => {
+                let value = self.value(first)?;
+                Ok(Val::Text(Cow::Owned(self.key(&value)?.into_owned())))
             }
             Function::Type => Ok(Val::Text(Cow::Borrowed(match self.value(first)? {
                 Val::Null => "null",

@@ -1,5 +1,7 @@
 //! Budgets with an amount, a key or a window of their own. They are checked after the rules, for the call that would run.
 
+use assent_ledger::hash::Hash;
+
 use super::judgement::{CheckedCall, Judgement, against};
 use super::policy;
 use crate::bundle::{ApprovalNeed, Budget, Call, CounterTerms, Facts, Situation, Tool};
@@ -12,6 +14,7 @@ use crate::denial::BUDGET_REASON;
 use crate::limits::BUDGETS_PER_CALL_MAX;
 use crate::reason::ReasonCode;
 use crate::state::StateRead;
+use crate::state::keys::ApprovalDetailsRecord;
 use crate::state::keys::counters::Amount;
 use crate::value::parse_object;
 use crate::verdict::Verdict;
@@ -22,21 +25,24 @@ struct Findings {
     charges: Vec<CounterCharge>,
     denials: Vec<ReasonCode>,
     approval: Option<ApprovalNeed>,
+    /// The ids of the budgets that need the approval.
+    exceeded: Vec<String>,
     reasons: Vec<String>,
 }
 
-/// Charges the call of `tool` to its subject and to those of `chain`, and denies or escalates it if a budget does not suffice.
+/// Charges the call of `tool` to its subject and to those of `chain`, and denies or escalates it if a budget does not suffice. Returns the ids
+/// of the budgets that escalate it.
 pub(super) fn charge<S: StateRead>(
     ctx: &Context<'_, S>,
     asked: &CallRequest<'_>,
     called: &CheckedCall<'_>,
     (tool, chain): (&Tool, &[String]),
     judged: &mut Judgement,
-) {
+) -> Vec<String> {
     let mut budgets =
         called.bundle.budgets_of(tool).filter_map(|budget| Some((budget, budget.counter_terms()?))).peekable();
     if budgets.peek().is_none() || asked.is_charged() || judged.effective() == Verdict::Deny {
-        return;
+        return Vec::new();
     }
     let replaced = judged.replacement.as_ref().map(|replaced| {
         let args = parse_object(&replaced.evaluate.inputs).unwrap_or_default();
@@ -61,8 +67,9 @@ pub(super) fn charge<S: StateRead>(
     found.denials.into_iter().for_each(|code| against(&mut judged.outcome, code));
     called.work.knowledge.advise((called.bundle, tool), &[ReasonCode::FactMissing], &mut judged.outcome);
     if let Some(need) = found.approval.filter(|_| judged.outcome.verdict != Verdict::Deny) {
-        escalate(asked, called, need, judged);
+        escalate(ctx, asked, called, need, judged);
     }
+    found.exceeded
 }
 
 /// A call that is being charged.
@@ -93,10 +100,13 @@ impl<S: StateRead> Charging<'_, S> {
         let (key, amount) = match terms.claim(&self.call, &self.situation, self.called.work) {
             Ok(claim) => claim,
             Err((code, what)) => {
-                let source = if what == "key" { terms.key_source() } else { terms.amount_source() };
+                let (source, fault) = match what {
+                    "key" => (terms.key_source(), "this call lacks"),
+                    _ => (terms.amount_source(), "is missing or not a number"),
+                };
                 found
                     .reasons
-                    .push(reason(&format!("needs its {what} `{}`, which this call lacks", source.unwrap_or_default())));
+                    .push(reason(&format!("needs its {what} `{}`, which {fault}", source.unwrap_or_default())));
                 return found.denials.push(code);
             }
         };
@@ -121,6 +131,7 @@ impl<S: StateRead> Charging<'_, S> {
                 found.reasons.push(reason(&format!("has {left} left of {} per {}", budget.limit, terms.window_text)));
                 match terms.approval.clone() {
                     Some(need) => {
+                        found.exceeded.push(budget.id.to_string());
                         found.approval = found.approval.take().into_iter().chain([need]).reduce(ApprovalNeed::and)
                     }
                     None => found.denials.push(ReasonCode::BudgetExceeded),
@@ -138,13 +149,22 @@ impl<S: StateRead> Charging<'_, S> {
 }
 
 /// Adds a budget's requirement to that of the rules. One approval has to satisfy both.
-fn escalate(asked: &CallRequest<'_>, called: &CheckedCall<'_>, mut need: ApprovalNeed, judged: &mut Judgement) {
+fn escalate<S: StateRead>(
+    ctx: &Context<'_, S>,
+    asked: &CallRequest<'_>,
+    called: &CheckedCall<'_>,
+    mut need: ApprovalNeed,
+    judged: &mut Judgement,
+) {
     let outcome = &mut judged.outcome;
     need.required = need.required.max(called.adjustment.approvers());
     let need = outcome.approval.take().into_iter().chain(outcome.granted.take()).fold(need, ApprovalNeed::and);
     let needs_signatures = called.bundle.demands_signatures_for_all();
-    let is_granted =
-        asked.approved_by.is_some_and(|given| given.granted.meets(&need) && (given.signed || !needs_signatures));
+    // An approval with this digest has ended if other budgets are exceeded now. One without it was not about any budget.
+    let has_digest = |id| ApprovalDetailsRecord::of(ctx.state, &asked.caller.tenant, id).facts != Hash::default();
+    let is_granted = asked.approved_by.is_some_and(|given| {
+        given.granted.meets(&need) && (given.signed || !needs_signatures) && has_digest(given.approval)
+    });
     if is_granted && outcome.verdict != Verdict::Escalate {
         outcome.codes.extend((outcome.verdict == Verdict::Allow).then_some(ReasonCode::Approved));
         (outcome.granted, judged.budget_asked) = (Some(need), false);

@@ -208,6 +208,9 @@ fn vote<S: StateRead>(
         }
     }
     let runs = other.unwrap_or(called.tool);
-    counters::charge(ctx, asked, called, (runs, chain), judged);
+    let exceeded = counters::charge(ctx, asked, called, (runs, chain), judged);
     judged.facts = called.work.knowledge.payload(runs, !(judged.observe && judged.soft));
+    if !exceeded.is_empty() && judged.effective() == Verdict::Escalate {
+        judged.facts.get_or_insert_default().exceeds = exceeded;
+    }
 }
