@@ -36,10 +36,11 @@ export interface CallOptions {
   usage?: ((result: any) => Usage | undefined) | undefined;
 }
 
-export interface ToolOptions<A extends unknown[], R> extends Pick<
-  CallOptions,
-  "taint" | "onlyReads" | "revive" | "estimate" | "usage"
-> {
+export interface ToolOptions<A extends unknown[], R> extends Pick<CallOptions, "taint" | "onlyReads" | "revive"> {
+  /** As in `CallOptions`, for every call. */
+  estimate?: CallOptions["estimate"];
+  /** As in `CallOptions`, for every call. */
+  usage?: CallOptions["usage"];
   /** What else each call says. Its labels are added to `taint`. */
   call?: (...args: A) => CallOptions;
   /** Other tools that policy may have run in this one's place, by their names. */

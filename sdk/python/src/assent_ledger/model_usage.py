@@ -189,7 +189,8 @@ def counts_of(usage: Json) -> dict[str, int] | None:
     if not all(map(is_amount, counts.values())):
         return None
     # Some compatible providers count reasoning only in the total.
-    if is_amount(total := usage.get("total_tokens")):
+    total: Any = usage.get("total_tokens")
+    if is_amount(total):
         counts["output"] += max(0, total - sum(counts.values()))
     # Anthropic's totals omit compactions.
     for each in usage.get("iterations") or []:
