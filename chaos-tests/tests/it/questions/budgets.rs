@@ -35,8 +35,12 @@ async fn each_customer_of_each_tenant_has_a_remainder_that_survives_a_restart() 
     let mut desk = start("question-budgets").await;
     desk.0.settle_tenant("other").await;
     desk.ok("operator", "policy activate refunds.yaml --tenant other --environment prod").await;
-    for (tenant, name, role) in [("other", "neighbour", "auditor"), ("-", "all", "auditor"), ("acme", "eye", "monitor")]
-    {
+    for (tenant, name, role) in [
+        ("other", "neighbour", "auditor"),
+        ("-", "all", "auditor"),
+        ("acme", "eye", "monitor"),
+        ("other", "clerk", "agent"),
+    ] {
         let issue = format!("credential issue --tenant {tenant} --name {name} --role {role} --out {name}.token");
         desk.ok("operator", &issue).await;
     }
@@ -45,7 +49,7 @@ async fn each_customer_of_each_tenant_has_a_remainder_that_survives_a_restart() 
         desk.complete(&desk.call("r", "refund", &refund(customer, amount)).await, "{}").await;
     }
     let inputs = refund("ann@example.com", 7.0);
-    desk.ok("other", &format!("evaluate --redeem --subject {SUBJECT} --run r --tool refund --inputs '{inputs}'")).await;
+    desk.ok("clerk", &format!("evaluate --redeem --subject {SUBJECT} --run r --tool refund --inputs '{inputs}'")).await;
 
     for is_restarted in [false, true] {
         for (credential, flags, expected) in [
