@@ -26,9 +26,11 @@ fn test(folder: &Path, bundle: &str, cases: &str) -> (Option<i32>, String, Strin
 #[test]
 fn the_documented_cases_hold_and_their_variants_are_played() {
     let folder = tempfile::tempdir().unwrap();
-    let [bundle, cases, variants] = examples().try_into().unwrap();
-    let (code, out, err) = test(folder.path(), &bundle, &cases);
-    assert_eq!(code, Some(0), "{out}{err}");
+    let [bundle, cases, with_facts, its_cases, variants] = examples().try_into().unwrap();
+    for (bundle, cases) in [(&bundle, &cases), (&with_facts, &its_cases)] {
+        let (code, out, err) = test(folder.path(), bundle, cases);
+        assert_eq!(code, Some(0), "{out}{err}");
+    }
     let (code, out, err) = test(folder.path(), &bundle, &variants);
     assert_eq!(code, Some(0), "{out}{err}");
     let name = "ok    closing needs approval";
