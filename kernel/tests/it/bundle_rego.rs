@@ -183,6 +183,9 @@ fn the_input_document_has_every_documented_member() {
     // The same for a call with an end user, and `call_lifecycle`.
     paths.retain(|path| path != "input.end_user");
     assert_eq!(decides("decision if input.end_user"), RegoVote::Undefined);
+    // The same for a tool with `rego_facts`, and `facts`.
+    paths.retain(|path| path != "input.facts");
+    assert_eq!(decides("decision if input.facts"), RegoVote::Undefined);
     assert!(paths.len() > 15, "{paths:?}");
     for path in paths {
         let policy = format!("package assent\ndecision if {path} != \"no such value\"");

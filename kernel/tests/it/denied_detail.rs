@@ -91,7 +91,11 @@ fn a_pattern_that_was_not_searched_is_not_reported_as_a_match() {
         let rules: Vec<String> = outcome.rules.iter().map(ToString::to_string).collect();
         detail(Some(&bundle), "refund", inputs.as_bytes(), &outcome.codes, &rules)
     };
-    assert!(decide(r"\W", &prose).unwrap().contains("work budget"));
+    // Prose repeats its transitions, but here nearly every byte takes a new one.
+    let mut dice = crate::support::Dice(65);
+    let noise: String = (0..60_000).map(|_| dice.pick(&['a', 'b'])).collect();
+    assert!(decide(r"a[ab]{60}\W", &noise).unwrap().contains("work budget"));
+    assert_eq!(decide(r"\W", &prose), None);
     // The boundary that the linter recommends.
     assert_eq!(decide("[^a-zà-ÿа-яё]", &prose), None);
     assert!(decide("[^a-zà-ÿа-яё]", "«Пароль»").unwrap().starts_with("own: Nobody"));
