@@ -134,7 +134,7 @@ fn usage(
         Scope::Principal => ["principal:", query.subject.as_deref()?].concat(),
         Scope::Tenant => "tenant".to_owned(),
     };
-    if let Some(terms) = budget.counter_terms() {
+    if let Some(terms) = budget.own_counters() {
         let key =
             if terms.key_source().is_some() { crate::bundle::compared_text(query.key.as_deref()?) } else { "".into() };
         let text = record_text(state, (tenant, environment), (budget, terms), (&holder, &key));
@@ -142,9 +142,23 @@ fn usage(
             (record.used(&key, now), record.next_release(&key, now))
         }));
     }
-    let key = match budget.scope {
-        Scope::Run => StateKey::RunCounts(tenant.clone(), query.run_id.clone()?),
-        _ => StateKey::Budget(tenant.clone(), budget_key(environment, &budget.id, &holder, budget.unit, budget.period)),
+    let used = reserved_use(state, (tenant, environment), budget, &holder, now);
+    Some((used, budget.period_end(now).filter(|_| used.0 > 0)))
+}
+
+/// What a holder has spent or reserved of a budget without counters of its own.
+pub(crate) fn reserved_use(
+    state: &impl StateRead,
+    (tenant, environment): (&TenantId, &str),
+    budget: &Budget,
+    holder: &str,
+    now: Time,
+) -> Amount {
+    let key = match holder.strip_prefix(RUN_HOLDER) {
+        Some(run_id) => StateKey::RunCounts(tenant.clone(), run_id.to_owned()),
+        None => {
+            StateKey::Budget(tenant.clone(), budget_key(environment, &budget.id, holder, budget.unit, budget.period))
+        }
     };
     let known = match state.get(&key).as_deref() {
         Some(Record::Budget(known)) => Some(*known),
@@ -156,8 +170,7 @@ fn usage(
         }
         _ => None,
     };
-    let used = known.filter(|known| known.window == budget.period.window(now)).map_or(0, |known| known.used());
-    Some((Amount::whole(used), budget.period_end(now).filter(|_| used > 0)))
+    Amount::whole(known.filter(|known| known.window == budget.period.window(now)).map_or(0, |known| known.used()))
 }
 
 impl CounterCharge {

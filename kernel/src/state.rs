@@ -76,6 +76,12 @@ pub trait StateWrite: StateRead {
     fn delete(&mut self, key: StateKey);
     /// Forgets every request of a bucket, whose rows are too many to be named one by one.
     fn drop_requests(&mut self, bucket: u64);
+    /// A new secret for a record that holds erasable text, so that a state digest cannot confirm a guess once the text is gone.
+    ///
+    /// No decision reads it, and only the record stores it. A replay therefore uses zeros.
+    fn salt(&self, _key: &StateKey) -> Hash {
+        Hash::default()
+    }
 }
 
 /// Compiles a stored runtime layer with the bundle that it was accepted for: the same on every replica, whatever is active now.

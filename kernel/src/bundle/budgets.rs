@@ -72,6 +72,12 @@ impl Budget {
         self.terms.as_deref()
     }
 
+    /// Its terms, if it is counted in [`CountersRecord`](crate::state::keys::CountersRecord)s. Any other budget is counted by the
+    /// reservations in leaves, so that a change of `exceeded` keeps its counter.
+    pub(crate) fn own_counters(&self) -> Option<&CounterTerms> {
+        self.counter_terms().filter(|terms| terms.has_counters)
+    }
+
     /// The end of its current [`Budget::period`].
     pub(crate) fn period_end(&self, now: Time) -> Option<Time> {
         Zone::default().end_of(counter_terms::calendar_unit(self.period)?, now)

@@ -219,6 +219,13 @@ impl CompiledBundle {
         tool.charged.1.iter().filter_map(|position| self.rates.get(usize::try_from(*position).ok()?))
     }
 
+    /// Whether a rule for the tool with this name reads a fact.
+    pub(crate) fn reads_facts_for(&self, tool: &str) -> bool {
+        let positions = self.tool(tool).into_iter().flat_map(|tool| tool.rules.iter());
+        let mut conditions = positions.filter_map(|position| at(&self.rules, *position)?.condition.as_ref());
+        conditions.any(|condition| !condition.facts().is_empty())
+    }
+
     /// The rules to be asked about a call of a tool of this bundle, in their order; none is left out that could match.
     pub(super) fn candidates<'a>(
         &'a self,

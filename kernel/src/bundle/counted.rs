@@ -37,7 +37,7 @@ fn charged(bundle: &CompiledBundle) -> Vec<Bytes> {
     let budgets = bundle
         .budgets
         .iter()
-        .filter(|budget| budget.scope == Scope::Run)
+        .filter(|budget| budget.scope == Scope::Run && budget.own_counters().is_none())
         .map(|budget| (budget.at(), CountedKind::Budget(budget.unit, budget.period).item_bytes(budget.id.len())));
     let rates = bundle.rates.iter().filter(|rate| rate.scope == Scope::Run);
     budgets.chain(rates.map(|rate| (rate.at(), CountedKind::Rate.item_bytes(rate.id.len()) + share))).collect()

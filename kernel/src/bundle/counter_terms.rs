@@ -28,12 +28,14 @@ const ROLLING_MICROS: core::ops::RangeInclusive<u64> = 60_000_000..=366 * DAY_MI
 
 const _: () = assert!(ROLLING_PARTS + 2 <= COUNTER_SLOTS_MAX as u64);
 
-/// The terms of a budget that is counted in [`CountersRecord`](crate::state::keys::CountersRecord)s.
+/// The terms of a budget that is checked after the rules.
 #[derive(Debug, Clone)]
 pub(crate) struct CounterTerms {
     pub(super) amount: Option<Cel>,
     pub(super) key: Option<Cel>,
     window: Window,
+    /// Whether it needs more than the counter of a budget without these keys.
+    pub(super) has_counters: bool,
     pub(crate) window_text: String,
     /// Who can approve a call that exceeds it; `None` denies such a call.
     pub(crate) approval: Option<ApprovalNeed>,
@@ -102,7 +104,14 @@ impl CounterTerms {
         let written = fields.get("approval");
         let approval = written.map_or(Some(ApprovalNeed::default()), |node| ApprovalNeed::read(node, d))?;
         let approval = escalates.then(|| approvals.with_default_expiry(written, approval));
-        let mut terms = CounterTerms { amount, key, window, window_text, approval, digest: String::new() };
+        let has_own_window = match &window {
+            Window::Unlimited => false,
+            Window::Calendar(_, zone) => is_weekly(fields) || zone.name() != Zone::default().name(),
+            Window::Rolling(_) => true,
+        };
+        let has_counters = has_own_window || amount.is_some() || key.is_some();
+        let mut terms =
+            CounterTerms { amount, key, window, has_counters, window_text, approval, digest: String::new() };
         let window = match terms.window {
             Window::Rolling(micros) => micros.to_string(),
             _ => terms.window_text.clone(),

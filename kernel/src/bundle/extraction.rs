@@ -4,18 +4,20 @@ use core::cell::OnceCell;
 use std::collections::BTreeSet;
 
 use super::cel::{Cel, Operands};
+use super::compiled::CompiledBundle;
 use super::limits::EXTRACTION_STEPS_MAX;
-use super::remember::{Remember, Remembered};
+use super::remember::{BundleFacts, Remember, Remembered};
 use super::tool::Tool;
 use super::work::Work;
 use crate::charge::Unit;
 use crate::facts::result_of;
-use crate::limits::{FACT_BYTES_MAX, FACT_KEY_BYTES_MAX};
+use crate::limits::{FACT_BYTES_MAX, FACT_KEY_BYTES_MAX, RESULT_BYTES_MAX};
 use crate::state::keys::facts::{Change, FactValue, ITEM_BYTES};
 use crate::value::{Object, Value, parse_object};
 
 /// One call's arguments and result.
 pub(crate) struct Extraction<'b> {
+    facts: &'b BundleFacts,
     tool: &'b Tool,
     args: Option<Object>,
     output: Option<&'b [u8]>,
@@ -39,12 +41,16 @@ impl ResultUsage {
 
 impl<'b> Extraction<'b> {
     /// `inputs` and `output` are `None` if they are unknown.
-    pub(crate) fn new(tool: &'b Tool, inputs: Option<&[u8]>, output: Option<&'b [u8]>) -> Extraction<'b> {
+    pub(crate) fn new(
+        (bundle, tool): (&'b CompiledBundle, &'b Tool),
+        inputs: Option<&[u8]>,
+        output: Option<&'b [u8]>,
+    ) -> Extraction<'b> {
         let args = inputs.filter(|_| tool.facts.reads_arguments()).and_then(|inputs| parse_object(inputs).ok());
         let args = args.map(|args| tool.meaning.arguments(&tool.without_nulls(&args).unwrap_or(args)).into_owned());
         let work = Work::default();
         work.steps.set(EXTRACTION_STEPS_MAX);
-        Extraction { tool, args, output, result: OnceCell::new(), work }
+        Extraction { facts: &bundle.facts, tool, args, output, result: OnceCell::new(), work }
     }
 
     pub(crate) fn has_clauses(&self) -> bool {
@@ -54,10 +60,10 @@ impl<'b> Extraction<'b> {
     /// For each clause: its fact, its key if the arguments alone determine it, and what it does to the row.
     pub(crate) fn targets(&self) -> impl Iterator<Item = (&str, Option<String>, Change)> {
         let key = |key: &Cel| self.key_of_arguments(key);
-        let is_write = self.tool.category().is_some_and(|category| category != "read");
         let remember = self.tool.facts.remember.iter().map(move |clause| {
             let key = clause.key.as_ref().map_or(Some(String::new()), key);
-            let overwrites = is_write && !clause.keeps_first && !matches!(clause.value, Remembered::Presence);
+            let has_values = self.facts.tables.get(&clause.fact).is_some_and(|fact| fact.has_values);
+            let overwrites = has_values && !clause.keeps_first && !clause.is_lookup(self.tool);
             (&*clause.fact, key, if overwrites { Change::Overwrites } else { Change::Adds })
         });
         let forget = self.tool.facts.forget.iter();
@@ -94,10 +100,18 @@ impl<'b> Extraction<'b> {
         Some(rows)
     }
 
-    /// The keys of a clause that can be read, even if its rows cannot.
-    pub(crate) fn keys(&self, clause: &Remember) -> BTreeSet<String> {
-        let key = |item: &Value| self.key(clause.key.as_ref()?, Operands { item: Some(item), ..self.operands() });
-        self.items(clause).unwrap_or_default().iter().filter_map(key).collect()
+    /// Starts a second pass over the result, with its own step limit.
+    pub(crate) fn restart(&self) {
+        self.work.steps.set(EXTRACTION_STEPS_MAX);
+    }
+
+    /// The keys of a clause that can be read, whatever its `when` and `value` give; `None` if the result is too large to tell.
+    pub(crate) fn keys(&self, clause: &Remember) -> Option<BTreeSet<String>> {
+        let Some(key) = &clause.key else { return Some(BTreeSet::from([String::new()])) };
+        let key = |item: &Value| self.key(key, Operands { item: Some(item), ..self.operands() });
+        let keys: BTreeSet<String> = self.items(clause).unwrap_or_default().iter().filter_map(key).collect();
+        let is_unread = keys.is_empty() && self.output.is_some_and(|output| output.len() > RESULT_BYTES_MAX);
+        (!is_unread && self.work.steps.get() > 0).then_some(keys)
     }
 
     fn items(&self, clause: &Remember) -> Option<Vec<Value>> {
@@ -110,7 +124,7 @@ impl<'b> Extraction<'b> {
 
     /// Amounts are rounded up.
     pub(crate) fn usage(&self) -> ResultUsage {
-        self.work.steps.set(EXTRACTION_STEPS_MAX);
+        self.restart();
         ResultUsage(self.tool.facts.usage.each_ref().map(|expression| {
             let amount =
                 expression.as_ref().filter(|_| self.output.is_some())?.value(self.operands(), &self.work).ok()?;

@@ -72,14 +72,14 @@ impl Knowledge {
         ReasonCode::RegoUndefined,
     ];
 
-    /// What a bundle may read of a run's facts. `hears` is false if the run's user input may be that of another end user.
-    pub(crate) fn new(bundle: &CompiledBundle, mut view: FactView, hears: bool) -> Knowledge {
+    /// What a bundle may read of a run's facts.
+    pub(crate) fn new(bundle: &CompiledBundle, mut view: FactView) -> Knowledge {
         // A draft that is tried on recorded state may define a fact in another way.
         view.definitions
             .retain(|name, known| bundle.facts.tables.get(name.as_str()).is_some_and(|own| own.digest == known.digest));
         let counts = |message: &UserMessage| {
             let is_listed = |patterns: &Vec<_>| super::remember::is_listed(patterns, message.credential.as_deref());
-            hears && bundle.facts.input_recorders.as_ref().is_none_or(is_listed)
+            message.end_user == view.end_user && bundle.facts.input_recorders.as_ref().is_none_or(is_listed)
         };
         let heard = view.messages().0.iter().enumerate().filter(|(_, message)| counts(message)).map(|(index, _)| index);
         Knowledge { heard: heard.collect(), view, ..Knowledge::default() }
@@ -108,7 +108,8 @@ impl Knowledge {
             rows.sort_by(|a, b| a.key.cmp(&b.key));
             record.tables.push(FactTable { name: name.to_owned(), rows, ..FactTable::default() });
         }
-        let message = |text: &String| UserMessage { entry, time, credential: None, text: text.clone() };
+        let message =
+            |text: &String| UserMessage { entry, time, credential: None, end_user: String::new(), text: text.clone() };
         record.messages = assumed.user_input.iter().map(message).collect();
         view.record = Some(Arc::new(Record::Facts(record)));
         Knowledge { view, heard: (0..assumed.user_input.len()).collect(), ..Knowledge::default() }
@@ -209,7 +210,7 @@ impl Knowledge {
             return;
         }
         let advice = lacking.iter().filter_map(|(fact, is_unknown)| {
-            let Some(fact) = fact else { return Some("some of the user's words are no longer stored".to_owned()) };
+            let Some(fact) = fact else { return Some("some of the user's words are no longer stored; ask the user to write the value again".to_owned()) };
             let sources = bundle.facts.tables.get(fact.as_str()).into_iter().flat_map(|table| &table.sources);
             let lookups = sources.filter(|name| **name != tool.name).take(LOOKUPS_SHOWN_MAX);
             let lookups = words::list(lookups.map(|name| format!("`{name}`"))).replace(", ", " or ");
@@ -219,7 +220,7 @@ impl Knowledge {
                     "no look-up in this run has returned the `{fact}` that the call needs; if you have not yet, call {lookups} first"
                 )),
                 (true, false) if !self.view.has_all_rows(fact) => Some(format!(
-                    "`{fact}` is incomplete in this run; call {lookups}, and tell the user if that does not help"
+                    "`{fact}` is incomplete in this run, for example because a result did not fit the policy's `remember`; call {lookups}, and tell the user if that does not help"
                 )),
                 (true, false) => {
                     Some(format!("`{fact}` is not known for this call; wait for running calls, then call {lookups}"))

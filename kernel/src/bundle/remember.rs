@@ -86,6 +86,8 @@ pub(super) struct Definition {
     /// Digest of the clauses that remember and forget it.
     pub(super) digest: Hash,
     has_keys: bool,
+    /// Whether a row can have another value than `true`.
+    pub(super) has_values: bool,
     /// The tools that an agent can be told to call for it. A write is none, or the agent would cancel an order to be compensated.
     pub(super) sources: Vec<Arc<str>>,
 }
@@ -95,6 +97,11 @@ pub(super) fn is_listed(patterns: &[SubjectPattern], credential: Option<&str>) -
 }
 
 impl Remember {
+    /// Whether it records what its tool has read, and not what the tool has done.
+    pub(super) fn is_lookup(&self, tool: &Tool) -> bool {
+        tool.category().map_or_else(|| self.expressions().any(Cel::reads_result), |category| category == "read")
+    }
+
     /// Whether it accepts an outcome that this credential has reported.
     pub(crate) fn trusts(&self, reporter: &str) -> bool {
         self.reporters.as_ref().is_none_or(|patterns| is_listed(patterns, Some(reporter)))
@@ -219,18 +226,20 @@ impl BundleFacts {
         for (tool, clause) in
             tools.values().flat_map(|tool| tool.facts.remember.iter().map(move |clause| (tool, clause)))
         {
-            let new = Definition { digest: Hash::default(), has_keys: clause.key.is_some(), sources: Vec::new() };
+            let new = Definition {
+                digest: Hash::default(),
+                has_keys: clause.key.is_some(),
+                has_values: false,
+                sources: Vec::new(),
+            };
             let table = facts.tables.entry(clause.fact.clone()).or_insert(new);
             if table.has_keys != clause.key.is_some() {
                 let message = format!("`{}` is remembered both with and without a key", clause.fact);
                 d.error(clause.at, BundleErrorKind::InvalidValue, message);
             }
             table.include(b"remember", tool, &clause.written);
-            let is_lookup = match tool.category() {
-                Some(category) => category == "read",
-                None => clause.expressions().any(Cel::reads_result),
-            };
-            if is_lookup && table.sources.last() != Some(&tool.name) {
+            table.has_values |= !matches!(clause.value, Remembered::Presence);
+            if clause.is_lookup(tool) && table.sources.last() != Some(&tool.name) {
                 table.sources.push(tool.name.clone());
             }
             if facts.tables.len() > FACT_TABLES_MAX {

@@ -2,7 +2,7 @@
 
 use assent_ledger::ids::TenantId;
 
-use super::field::{MediaType, Name, NameOrEmpty, Payload, Stated};
+use super::field::{EndUser, MediaType, Name, NameOrEmpty, Payload, Stated};
 use super::rows::commands;
 use crate::refusal::Refusal;
 use crate::taint::{Labels, TaintLabel};
@@ -59,6 +59,23 @@ commands! {
             /// The content; a payload of the entry.
             content: Vec<u8> as Payload,
         };
+        /// Records a step of kind `user-input` that an end user wrote.
+        73 "record-user-input" since 13 [Agent] RecordUserInput {
+            /// The run; empty for the subject's implicit run.
+            run_id: String as NameOrEmpty,
+            /// The asserted subject; only honoured for tenant-wide credentials.
+            subject: Option<String> as Stated,
+            /// The author; a payload of the entry.
+            end_user: String as EndUser,
+            /// The name of its source.
+            source: Option<String> as Name,
+            /// Labels that it brings into the run.
+            labels: Vec<TaintLabel> as Labels,
+            /// Media type of the content.
+            content_type: String as MediaType,
+            /// The content; a payload of the entry.
+            content: Vec<u8> as Payload,
+        };
     }
     where says_something;
 }
@@ -92,7 +109,24 @@ impl RunCommand {
             RunCommand::SetRunMode { run_id, .. }
             | RunCommand::ReleaseQuarantine { run_id, .. }
             | RunCommand::AttachTaint { run_id, .. }
-            | RunCommand::RecordStep { run_id, .. } => run_id,
+            | RunCommand::RecordStep { run_id, .. }
+            | RunCommand::RecordUserInput { run_id, .. } => run_id,
+        }
+    }
+
+    /// Attributes a step of kind `user-input` to an end user; `None` for any other command.
+    pub fn written_by(self, end_user: String) -> Option<RunCommand> {
+        match self {
+            RunCommand::RecordStep {
+                run_id,
+                subject,
+                kind: StepKind::UserInput,
+                source,
+                labels,
+                content_type,
+                content,
+            } => Some(RunCommand::RecordUserInput { run_id, subject, end_user, source, labels, content_type, content }),
+            _ => None,
         }
     }
 }

@@ -66,7 +66,7 @@ pub fn charges(state: &impl StateRead, now: Time, bundle: &CompiledBundle, call:
         let charged = |subject: &str| rate.charges(subject);
         for_each_holder(acting, rate.scope, charged, |holder| charge_rates(&run, now, rate, holder, &mut charges));
     }
-    for budget in bundle.budgets_of(call.tool).filter(|budget| budget.counter_terms().is_none()) {
+    for budget in bundle.budgets_of(call.tool).filter(|budget| budget.own_counters().is_none()) {
         if is_full(&charges) {
             break;
         }
@@ -188,7 +188,8 @@ fn charge_budget<S: StateRead>(
     charges.asked = true;
     // What is used up is used up: a call that says that it costs nothing does not pass either.
     let left = call.shares.of_budget(budget.limit).saturating_sub(used);
-    if amount > left || left == 0 {
+    // A budget with terms is checked after the rules.
+    if (amount > left || left == 0) && budget.counter_terms().is_none() {
         exceed(charges, ReasonCode::BudgetExceeded);
     }
     charges.reserved.extend(text.map(|text| Reservation { budget: budget_text(text, window), amount }));

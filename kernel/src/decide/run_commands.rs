@@ -6,7 +6,8 @@ use super::context::Context;
 use super::{people, principals, runs, subjects};
 use crate::command::RunCommand;
 use crate::event::{
-    Event, EventBody, JUSTIFICATION_ROLE, ModeTrigger, PayloadIntent, RunModeChanged, RunStep, STEP_ROLE, TaintAttached,
+    END_USER_ROLE, Event, EventBody, JUSTIFICATION_ROLE, ModeTrigger, PayloadIntent, RunModeChanged, RunStep,
+    STEP_ROLE, StepKind, TaintAttached,
 };
 use crate::refusal::Refusal;
 use crate::rules::{Rules, version_in_force};
@@ -45,13 +46,18 @@ pub(super) fn run<S: StateRead>(ctx: &Context<'_, S>, asked: &RunCommand) -> Res
             let body = TaintAttached { labels: labels.clone(), subject: known.subject };
             Ok(vec![in_run(ctx.event(tenant, body), run_id)])
         }
-        RunCommand::RecordStep { kind, source, labels, content_type, content, .. } => {
+        RunCommand::RecordStep { source, labels, content_type, content, .. }
+        | RunCommand::RecordUserInput { source, labels, content_type, content, .. } => {
+            let kind = if let RunCommand::RecordStep { kind, .. } = asked { *kind } else { StepKind::UserInput };
             let mut events = Vec::with_capacity(1);
             let (subject, run_id) = run_of_step(ctx, asked, &mut events)?;
-            let body = RunStep { kind: *kind, labels: labels.clone(), source: source.clone(), subject };
+            let body = RunStep { kind, labels: labels.clone(), source: source.clone(), subject };
             let mut event = in_run(ctx.event(&ctx.command.caller.tenant, body), &run_id);
             let (content_type, bytes) = (content_type.clone(), content.clone());
             event.payloads.push(PayloadIntent { role: STEP_ROLE, content_type, bytes });
+            if let RunCommand::RecordUserInput { end_user, .. } = asked {
+                event.payloads.push(PayloadIntent::text(END_USER_ROLE, end_user.clone()));
+            }
             events.push(event);
             Ok(events)
         }

@@ -117,7 +117,7 @@ fn waits(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &Pol
     if let (Some(facts), Some(run_id)) = (event.payload(FACTS_ROLE).and_then(FactsPayload::read), &event.run_id) {
         let end_user = String::from_utf8_lossy(event.payload(END_USER_ROLE).unwrap_or_default());
         let digest = facts.digest(&FactView::of(state, tenant, (&body.environment, run_id), &end_user, at.time));
-        change_details(state, tenant, id, |details| details.facts = digest);
+        change_details(state, tenant, id, |details| (details.facts, details.exceeds.ids) = (digest, facts.exceeds));
     }
     let expires = known.expires;
     let decision = if known.decision.is_empty() { at.event_id.clone() } else { known.decision.clone() };

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use assent_ledger::ids::{Seq, TenantId};
 
 use super::{counters, facts};
-use crate::state::keys::DerivedRecord;
+use crate::state::keys::{CountersRecord, DerivedRecord, FactsRecord};
 use crate::state::{Record, StateKey, StateWrite};
 
 /// Stores or deletes a record of facts or counters, and updates the index.
@@ -19,10 +19,12 @@ pub(super) fn set(state: &mut impl StateWrite, key: &StateKey, record: Option<Re
         let index = StateKey::Derived(tenant.clone(), entry.0);
         if keys.is_empty() { state.delete(index) } else { state.put(index, Record::Derived(DerivedRecord { keys })) }
     }
-    match record {
-        Some(record) => state.put(key.clone(), record),
-        None => state.delete(key.clone()),
+    let Some(mut record) = record else { return state.delete(key.clone()) };
+    // A later state, such as a base, must not reveal the salt of an earlier one.
+    if let Record::Facts(FactsRecord { salt, .. }) | Record::Counters(CountersRecord { salt, .. }) = &mut record {
+        *salt = state.salt(key);
     }
+    state.put(key.clone(), record);
 }
 
 /// Removes what was derived from an entry, after one of its payloads was erased.

@@ -71,7 +71,7 @@ pub(super) fn decided(
         redeemed: None,
         call: call.filter(|_| Rules::of(version_in_force(state)).progress_is_no_loop).unwrap_or_default(),
         progress: match Version::in_force(state).has_call_lifecycle() {
-            true => suspension::progress(at, event, body),
+            true => suspension::progress(state, at, event, body),
             false => CallProgress::default(),
         },
     };

@@ -1,5 +1,7 @@
 //! Changes to the tables of a run's facts, which keep them ordered, within their limits, and honest about what they lack.
 
+use std::collections::BTreeSet;
+
 use assent_ledger::ids::{Seq, Time};
 
 use crate::bundle::{Extraction, Remember};
@@ -59,6 +61,7 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
     let entry = outcome.template.entry;
     // They come from the clauses and not from `running`, because a second outcome can follow an unknown one.
     let forgets: Vec<_> = outcome.extraction.targets().filter(|(.., change)| *change == Change::Forgets).collect();
+    let mut remembered = Vec::new();
     for table in record.tables.iter_mut().filter(|table| table.environment == view.environment) {
         // A call with an unknown outcome can still turn out to have succeeded.
         let is_over = |call: &mut RunningCall| {
@@ -80,7 +83,13 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
         for clause in outcome.extraction.remembering(&name).filter(|_| !remembering.is_empty()) {
             remember(table, view, outcome, (clause, &remembering), is_stale);
         }
+        if !remembering.is_empty() && outcome.status != Completion::Failure {
+            let is_shared = view.has_keys(&name) && remembering.iter().any(|call| call.change == Change::Overwrites);
+            remembered.push((table, is_shared));
+        }
     }
+    outcome.extraction.restart();
+    remembered.into_iter().for_each(|(table, is_shared)| outdate(table, outcome, is_shared));
     evict(record, entry);
 }
 
@@ -103,10 +112,7 @@ fn remember(
             for call in calls.iter().filter(|call| call.key.is_none()) {
                 lose_effect(table, call, outcome.template.entry);
             }
-            // A result that names a row outdates it, even if the new value cannot be read.
-            let mut keys = outcome.extraction.keys(clause);
-            keys.retain(|key| table.rows.binary_search_by(|row| row.key.cmp(key)).is_ok());
-            keys.extend(calls.iter().filter_map(|call| call.key.clone()));
+            let keys: BTreeSet<String> = calls.iter().filter_map(|call| call.key.clone()).collect();
             keys.into_iter().map(|key| (key, None)).collect()
         }
     };
@@ -116,12 +122,20 @@ fn remember(
     let is_first_known = !table.is_incomplete && view.has_all_rows(&table.name);
     for (key, value) in rows {
         let mut row = FactRow { key, value, decision, until, ..outcome.template.clone() };
+        // Another end user's call overlapped with this one, and may have changed the row.
+        let others = table.rows.iter().skip(table.rows.partition_point(|known| known.key < row.key));
+        let mut others = others.take_while(|other| other.key == row.key).filter(|other| other.end_user != row.end_user);
+        if view.has_keys(&table.name) && others.any(|other| other.updated() > decision && other.value != row.value) {
+            row.value = None;
+        }
         let place = table.rows.binary_search_by(|known| (&known.key, &known.end_user).cmp(&(&row.key, &row.end_user)));
         match place.ok().and_then(|index| table.rows.get_mut(index)) {
             Some(known) if known.value == row.value => *known = FactRow { changed: known.changed, ..row },
             Some(_) if clause.keeps_first => {}
+            // An earlier item or clause of this result has made it unknown.
+            Some(known) if known.entry == row.entry && known.value.is_none() => {}
             // The two calls overlapped, so either value can be the newer one.
-            Some(known) if known.decision != decision && known.entry > decision => {
+            Some(known) if known.decision != decision && known.updated() > decision => {
                 (table.changed, *known) = (row.entry, FactRow { value: None, ..row });
             }
             Some(known) => (table.changed, *known) = (row.entry, row),
@@ -134,6 +148,22 @@ fn remember(
     }
 }
 
+/// A result that names a row and gives it no value, because `when` excludes it or the value cannot be read, makes the row unknown.
+/// With `is_shared`, the call is a write, which also outdates what other end users know of the row.
+fn outdate(table: &mut FactTable, outcome: &CallOutcome<'_>, is_shared: bool) {
+    let FactRow { entry, end_user, .. } = &outcome.template;
+    let is_earlier = |row: &FactRow| row.entry < *entry && (is_shared || row.end_user == *end_user);
+    if !table.rows.iter().any(is_earlier) {
+        return;
+    }
+    let clauses = outcome.extraction.remembering(&table.name).filter(|clause| !clause.keeps_first);
+    let keys: Option<Vec<BTreeSet<String>>> = clauses.map(|clause| outcome.extraction.keys(clause)).collect();
+    let is_named = |row: &FactRow| keys.as_ref().is_none_or(|all| all.iter().any(|keys| keys.contains(&row.key)));
+    for row in table.rows.iter_mut().filter(|row| is_earlier(row) && is_named(row)) {
+        (row.value, row.changed, table.changed) = (None, *entry, *entry);
+    }
+}
+
 /// Keeps the record within its limit by removing the oldest rows of the largest table, so that a new look-up always has space.
 fn evict(record: &mut FactsRecord, entry: Seq) {
     let bytes = |table: &FactTable| table.rows.iter().map(FactRow::bytes).sum::<usize>();
@@ -143,6 +173,7 @@ fn evict(record: &mut FactsRecord, entry: Seq) {
         table.rows.sort_by_key(|row| core::cmp::Reverse(row.entry));
         while let Some(oldest) = table.rows.pop_if(|_| excess > 0) {
             excess = excess.saturating_sub(oldest.bytes());
+            table.forgotten = table.forgotten.max(oldest.updated());
         }
         table.rows.sort_by(|a, b| (&a.key, &a.end_user).cmp(&(&b.key, &b.end_user)));
         lose(table, entry);
@@ -154,7 +185,8 @@ pub(super) fn remove(record: &mut FactsRecord, entry: Seq, is_gone: impl Fn(Seq,
     for table in &mut record.tables {
         let has_gone_source =
             |row: &mut FactRow| is_gone(row.decision, Some(row.time)) || is_gone(row.entry, Some(row.time));
-        if table.rows.extract_if(.., has_gone_source).count() > 0 {
+        if let Some(newest) = table.rows.extract_if(.., has_gone_source).map(|row| row.updated()).max() {
+            table.forgotten = table.forgotten.max(newest);
             lose(table, entry);
         }
         let is_gone_call = |call: &mut RunningCall| call.change != Change::Forgets && is_gone(call.decision, None);
@@ -171,6 +203,7 @@ pub(super) fn remove(record: &mut FactsRecord, entry: Seq, is_gone: impl Fn(Seq,
 fn lose_effect(table: &mut FactTable, call: &RunningCall, entry: Seq) {
     if call.change == Change::Overwrites {
         table.rows.retain(|row| call.key.as_ref().is_some_and(|key| *key != row.key));
+        table.forgotten = table.forgotten.max(entry);
     }
     lose(table, entry);
 }

@@ -116,12 +116,18 @@ pub(super) fn user_input(state: &mut impl StateWrite, at: &EntryFacts, event: &E
         .filter(|actor| *actor != body.subject)
         .and_then(|actor| actor.strip_prefix("credential:"));
     let credential = credential.filter(|name| name.len() <= NAME_BYTES_MAX).map(str::to_owned);
+    // A replay can have the words without their author.
+    let end_user = at.commitment(END_USER_ROLE).map_or(Some(&[][..]), |_| event.payload(END_USER_ROLE));
+    let message = text.zip(end_user).map(|(text, end_user)| {
+        let end_user = String::from_utf8_lossy(end_user).into_owned();
+        UserMessage { entry: at.seq, time: at.time, credential, end_user, text }
+    });
     change(state, &event.tenant, run_id, at.time, |record| {
-        record.lacks_messages |= text.is_none();
-        record.messages.extend(text.map(|text| UserMessage { entry: at.seq, time: at.time, credential, text }));
-        let mut bytes: usize = record.messages.iter().map(|message| ITEM_BYTES + message.text.len()).sum();
+        record.lacks_messages |= message.is_none();
+        record.messages.extend(message);
+        let mut bytes: usize = record.messages.iter().map(UserMessage::bytes).sum();
         while bytes > USER_INPUT_BYTES_MAX {
-            bytes -= ITEM_BYTES + record.messages.remove(0).text.len();
+            bytes -= record.messages.remove(0).bytes();
             record.lacks_messages = true;
         }
     });
@@ -170,7 +176,7 @@ fn extraction<'b>(
     output: Option<&'b [u8]>,
 ) -> Option<Extraction<'b>> {
     let inputs = call.progress.payload(REPLACEMENT_ROLE).or(call.progress.payload(INPUT_ROLE));
-    Some(Extraction::new(bundle.tool(&call.tool)?, inputs, output))
+    Some(Extraction::new((bundle, bundle.tool(&call.tool)?), inputs, output))
 }
 
 fn view_of(state: &impl StateWrite, call: &OutstandingRecord, now: Time) -> FactView {

@@ -1,5 +1,6 @@
 //! Suspending and resuming a running call, and the payloads that a call keeps for that.
 
+use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, Time};
 
 use super::entry::EntryFacts;
@@ -29,7 +30,7 @@ const RETAINED: [&str; RETAINED_PAYLOADS_MAX] = [
 ];
 
 /// The progress of a call that a decision allows.
-pub(super) fn progress(at: &EntryFacts, event: &Event, body: &PolicyDecision) -> CallProgress {
+pub(super) fn progress(state: &impl StateWrite, at: &EntryFacts, event: &Event, body: &PolicyDecision) -> CallProgress {
     let has_roots =
         |bytes: &[u8]| CallContext::decode(bytes).is_ok_and(|context| context.path_roots().next().is_some());
     let retained = event.payloads.iter().filter(|payload| RETAINED.contains(&payload.role));
@@ -46,6 +47,7 @@ pub(super) fn progress(at: &EntryFacts, event: &Event, body: &PolicyDecision) ->
         id: body.effects.call.clone().unwrap_or_else(|| at.event_id.clone()),
         payloads: needed.map(|payload| (payload.role.to_owned(), payload.bytes.clone())).collect(),
         uses_facts: at.commitment(FACTS_ROLE).is_some(),
+        salt: facts.as_ref().map(|_| state.salt(&StateKey::Outstanding(at.seq.0))).unwrap_or_default(),
         ..CallProgress::default()
     }
 }
@@ -95,6 +97,7 @@ pub(super) fn unlist(state: &mut impl StateWrite, decision: Seq, record: &Outsta
 pub(super) fn payload_erased(state: &mut impl StateWrite, entry: Seq) {
     if let Some(mut record) = outstanding(state, entry.0).filter(|record| !record.progress.id.is_empty()) {
         (record.progress.payloads, record.progress.is_erased) = (Vec::new(), true);
+        record.progress.salt = Hash::default();
         state.put(StateKey::Outstanding(entry.0), Record::Outstanding(record));
     }
 }

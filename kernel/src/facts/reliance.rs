@@ -60,7 +60,7 @@ impl Read {
 }
 
 impl FactsPayload {
-    /// A digest of the keys and values that were read, and of the exceeded budgets. It is the same in another run that has looked up the same values.
+    /// A digest of the keys and values that were read. It is the same in another run that has looked up the same values.
     pub(crate) fn digest(&self, view: &FactView) -> Hash {
         let mut w = Writer::new();
         for (fact, key) in self.relied_on.iter().filter_map(|read| Some((read.fact.as_ref()?, read.key.as_deref()))) {
@@ -77,7 +77,6 @@ impl FactsPayload {
                 w.bytes(&value.canonical_bytes());
             }
         }
-        self.exceeds.iter().for_each(|budget| w.text(budget));
         sha256(&[b"assent facts/1\n", &w.finish()])
     }
 

@@ -82,6 +82,7 @@ impl BatchDecider<'_> {
         let version = Version::in_force(&self.overlay);
         let mut outcome = Outcome { first_seq: self.next(), count: 0, decided: None, ruled: None };
         let first = self.decided.drafts.len();
+        self.overlay.seed = Some(command.stamp.seed);
         for event in events {
             let draft = self.entry((command, reading), now, event, &mut outcome)?;
             self.decided.drafts.push(draft);

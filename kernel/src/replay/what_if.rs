@@ -181,7 +181,10 @@ impl<F: FnMut(Flip), P: Payloads> Visitor<P> for Asking<'_, F> {
             // Without the baseline's source the kernel denies every call, whatever the bundle.
             let has_baseline = decision.effects.baseline.is_none_or(|hash| step.state.bundle(&hash).is_some());
             let has_facts = |computed: &Judgement| {
-                !computed.codes.contains(&ReasonCode::FactMissing)
+                // An allow rule whose fact is unknown is skipped without that code.
+                let may_lack = computed.codes.contains(&ReasonCode::FactMissing)
+                    || (computed.verdict < decision.verdict && self.what_if.bundle.reads_facts_for(&decision.tool));
+                !may_lack
                     || (!step.lost.concerns(recorded)
                         && self.what_if.has_recorded_facts(step.state, recorded, decision))
             };

@@ -4,7 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use assent_ledger::hash::Hash;
+use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::TenantId;
 
 use super::by_kind::ByKind;
@@ -42,6 +42,8 @@ pub struct Overlay<'a, S: StateRead + ?Sized> {
     compiled: RefCell<BTreeMap<Hash, Option<Arc<CompiledBundle>>>>,
     /// Runtime layers that this batch has asked for, by bundle and source. A cache too.
     runtimes: RefCell<Runtimes>,
+    /// The seed of the command that is being applied, from which salts derive.
+    pub(crate) seed: Option<[u8; 32]>,
 }
 
 impl<'a, S: StateRead + ?Sized> Overlay<'a, S> {
@@ -60,6 +62,7 @@ impl<'a, S: StateRead + ?Sized> Overlay<'a, S> {
             were_taken: false,
             compiled: RefCell::new(BTreeMap::new()),
             runtimes: RefCell::new(BTreeMap::new()),
+            seed: None,
         }
     }
 
@@ -201,6 +204,10 @@ impl<S: StateRead + ?Sized> StateWrite for Overlay<'_, S> {
             None => spare = Some(Arc::new(record)),
         }
         self.write(key, spare);
+    }
+
+    fn salt(&self, key: &StateKey) -> Hash {
+        self.seed.map(|seed| sha256(&[b"assent record salt/1\n", &seed, &key.encode()])).unwrap_or_default()
     }
 
     fn delete(&mut self, key: StateKey) {

@@ -27,6 +27,17 @@ rules:
   - {tool: cancel, condition: 'facts.order[args.id] == "pending"', decision: allow}
   - {tool: refund, condition: '!(args.id in facts.refunded)', decision: allow}
 "#;
+/// The same rules with writes that overwrite a row instead of forgetting it.
+const OVERWRITES: [(&str, &str); 2] = [
+    (
+        "forget: [{fact: order, key: args.id}]",
+        "category: irreversible_write, remember: [{fact: order, key: result.id, value: result.status}]",
+    ),
+    (
+        "remember: [{fact: order, key: result.id,",
+        "remember: [{fact: order, key: result.id, value: result.status}, {fact: order, key: result.id,",
+    ),
+];
 const AMOUNT: u64 = 40;
 
 struct OpenCall {
@@ -92,6 +103,7 @@ fn play(source: &str, seed: u64) -> (World, Shop, bool) {
             None => call.result = Some(shop.run(&call, dice.below(5) > 0)),
             Some((has_effect, output)) => {
                 let known = if *has_effect { Completion::Success } else { Completion::Failure };
+                let output = if dice.below(8) == 0 { r#""done""# } else { output };
                 call.ticket.finish(&mut world, if dice.below(12) == 0 { Completion::Unknown } else { known }, output);
                 continue;
             }
@@ -105,9 +117,10 @@ fn play(source: &str, seed: u64) -> (World, Shop, bool) {
 fn no_history_cancels_or_refunds_twice_or_overspends() {
     let seeds = std::env::var("ASSENT_SEEDS").map_or(12, |seeds| seeds.parse().unwrap());
     let (mut cancelled, mut refunded) = (0, 0);
-    for seed in 1..=seeds {
-        let (world, shop, has_erased) = play(SHOP, seed);
-        assert_eq!(shop.violations, [""; 0], "seed {seed}");
+    let overwriting = OVERWRITES.iter().rev().fold(SHOP.to_owned(), |source, (old, new)| source.replace(old, new));
+    for (seed, source) in (1..=seeds).flat_map(|seed| [(seed, SHOP), (seed, &overwriting)]) {
+        let (world, shop, has_erased) = play(source, seed);
+        assert_eq!(shop.violations, [""; 0], "seed {seed} of {source}");
         (cancelled, refunded) = (cancelled + shop.cancelled.len(), refunded + shop.refunded.len());
         if seed % 4 == 0 {
             if has_erased { replays_without_erased(&world) } else { replays(&world) }

@@ -1,16 +1,16 @@
-//! The ways around facts and `said`: forged and varying results, absence, races, erasure and the wrong speaker.
+//! The ways around facts: forged and varying results, absence, races and erasure.
 
-use assent_kernel::command::{ApprovalAction, CommandBody, Complete, Completion, Evaluate, RunRequest};
-use assent_kernel::event::{INPUT_ROLE, OUTPUT_ROLE, STEP_ROLE};
+use assent_kernel::command::{ApprovalAction, Complete, Completion, Evaluate};
+use assent_kernel::event::{INPUT_ROLE, OUTPUT_ROLE};
 use assent_kernel::reason::ReasonCode::*;
-use assent_kernel::verdict::Verdict::{self, Allow, Compute, Deny, Escalate};
+use assent_kernel::verdict::Verdict::{Allow, Compute, Deny, Escalate};
 
 use crate::call_lifecycle::{for_user, me, replays, vote, world_at};
 use crate::facts::{DESK, PENDING, cancel, desk, look_up, pay, refund};
+use crate::support::agent;
 use crate::support::calls::{activate_source, in_run};
 use crate::support::desk::*;
 use crate::support::erasure::{erase, erase_all, in_state, payloads, replays_without_erased};
-use crate::support::{World, agent};
 
 #[test]
 fn a_value_in_a_result_is_not_trusted_unless_a_clause_selects_it() {
@@ -185,7 +185,7 @@ fn a_row_that_a_running_write_will_replace_is_unknown() {
 }
 
 /// The desk with a `cancel` that remembers the order's new status, and does not forget.
-fn overwriting(key: &str) -> String {
+pub fn overwriting(key: &str) -> String {
     let clause = format!("category: reversible_write, remember: [{{fact: order, key: {key}, value: result}}]");
     DESK.replace("forget: [{fact: order, key: args.id}]", &clause)
 }
@@ -351,79 +351,6 @@ fn a_new_bundle_continues_only_the_facts_that_it_collects_in_the_same_way() {
     perform(&mut world, cancel(), "{}");
     activate_source(&mut world, &format!("{DESK}# again"));
     assert_eq!(codes(&mut world, cancel())[0], FactMissing, "the bundle in between did not forget");
-}
-
-fn after(message: &str, value: &str) -> Verdict {
-    let mut world = desk();
-    world.must(me(), user_input("run-1", message));
-    verdict(&mut world, pay(value))
-}
-
-#[test]
-fn said_matches_whole_words_only() {
-    for (message, value) in [
-        ("Pay bob@example.com.", "bob@example.com"),
-        ("to <Bob@Example.com>, please", "bob@example.com"),
-        ("a@x.org,b@y.org", "b@y.org"),
-        ("order #W123!", "W123"),
-        ("Send it to Zoe\u{308} Smith", "Zoë Smith"),
-        ("请发给bob@example.com。", "bob@example.com"),
-    ] {
-        assert_eq!(after(message, value), Allow, "{message}");
-    }
-    for (message, value) in [
-        ("Pay bob@example.com", "ob@example.com"),
-        ("Pay bob@example.com", "bob@example.co"),
-        ("Pay bob@example.com.au", "bob@example.com"),
-        ("Pay jim.bob@example.com", "bob@example.com"),
-        ("Pay o'brien@example.com", "brien@example.com"),
-        ("Pay bob@example.com", "example.com"),
-        ("Pay 1,500 or 100.50", "500"),
-        ("Pay 1,500 or 100.50", "100"),
-        ("see bit.ly/AbC", "bit.ly/abc"),
-        ("Pay it to me", "me"),
-        ("Pay it", ""),
-    ] {
-        assert_eq!(after(message, value), Escalate, "{message}: {value}");
-    }
-}
-
-#[test]
-fn only_the_users_own_words_count() {
-    let host = agent("acme", None);
-    let mut world = world_at(13, &format!("{DESK}user_input: {{recorded_by: [{}]}}", host.credential));
-    world.must(me(), user_input("run-1", "pay mallory"));
-    world.must(host.clone(), user_input("run-1", "pay alice"));
-    assert_eq!([pay("mallory"), pay("alice")].map(|call| verdict(&mut world, call)), [Escalate, Allow]);
-
-    let child = RunRequest { run_id: "child".into(), subject: None, parent_run_id: Some("run-1".into()) };
-    world.must(me(), CommandBody::OpenRun(child));
-    world.must(host.clone(), user_input("child", "pay mallory"));
-    assert_eq!(verdict(&mut world, in_run("pay", r#"{"to":"mallory"}"#, "child")), Escalate);
-
-    world.must(host, user_input("", "pay carol"));
-    let implicit = || Evaluate { run_id: None, ..pay("carol") };
-    assert_eq!([implicit(), for_user("bob", implicit())].map(|call| verdict(&mut world, call)), [Allow, Escalate]);
-    replays(&world);
-}
-
-#[test]
-fn words_that_are_gone_prove_nothing() {
-    let unsaid = |world: &mut World| verdict(world, pay("zed-99"));
-    let source = DESK.replace("'args.to in facts.payee || said(args.to)'", "'!said(args.to)'");
-    let mut world = world_at(13, &source);
-    world.must(me(), user_input("run-1", "never pay ann-77"));
-    assert_eq!(unsaid(&mut world), Allow);
-    erase_all(&mut world, STEP_ROLE);
-    assert!(!in_state(&world, "ann-77"));
-    assert_eq!(unsaid(&mut world), Escalate);
-    replays_without_erased(&world);
-
-    let mut world = world_at(13, &source);
-    for _ in 0..3 {
-        world.must(me(), user_input("run-1", &"word ".repeat(5_000)));
-    }
-    assert_eq!(unsaid(&mut world), Escalate);
 }
 
 /// `World::apply` reads every record back.

@@ -52,7 +52,10 @@ fn each_customer_has_a_budget_across_runs() {
     perform(&mut world, refund("ann-77", "600.25"), "{}");
     world.through_snapshot();
     let elsewhere = Evaluate { run_id: Some("run-2".into()), ..refund("ann-77", "400") };
-    assert_eq!(detail(&mut world, elsewhere), "the budget `cap` has 399.75 left of 1000 per day (UTC)");
+    assert_eq!(
+        detail(&mut world, elsewhere),
+        "the budget `cap` has 399.75 left of 1000 per day (UTC), and this call needs 400"
+    );
     perform(&mut world, refund("bob", "1000"), "{}");
     perform(&mut world, refund("ann-77", "-500"), "{}");
     assert_eq!(
@@ -126,6 +129,39 @@ fn an_approval_exceeds_only_the_budgets_that_its_approvers_saw() {
         assert_eq!(second.verdict, Escalate);
         vote(&mut world, &second, ApprovalAction::Approve);
         perform(&mut world, refund("ann", amount), "{}");
+        replays(&world);
+    }
+}
+
+#[test]
+fn a_modification_exceeds_no_budget_that_its_approver_did_not_see() {
+    let source = source(&format!("{DAILY}, exceeded: escalate"))
+        .replace("[refund]", "[{name: refund, remember: [{fact: refunded}]}]")
+        .replace("rules:", "rules:\n  - {condition: 'args.amount > 500', decision: escalate}");
+    let mut world = world_at(13, &source);
+    let first = request(&mut world, refund("ann", "600")).decision;
+    vote(&mut world, &first, ApprovalAction::Modify(br#"{"amount":5000}"#.to_vec()));
+    let second = request(&mut world, refund("ann", "600")).decision;
+    assert_eq!(second.verdict, Escalate);
+    vote(&mut world, &second, ApprovalAction::Modify(br#"{"amount":1500}"#.to_vec()));
+    perform(&mut world, refund("ann", "600"), "{}");
+    assert_eq!(status(&world, Some("ann")).used.unwrap(), "1500");
+    replays(&world);
+}
+
+#[test]
+fn a_change_of_exceeded_keeps_the_counter() {
+    for plain in ["limit: 2, per: day", "limit: 2, per: run"] {
+        let mut world = under(plain);
+        perform(&mut world, refund("ann", "1"), "{}");
+        activate_source(&mut world, &source(&format!("{plain}, exceeded: escalate")));
+        perform(&mut world, refund("ann", "2"), "{}");
+        let waiting = request(&mut world, refund("ann", "3")).decision;
+        assert_eq!(waiting.verdict, Escalate);
+        vote(&mut world, &waiting, ApprovalAction::Approve);
+        perform(&mut world, refund("ann", "3"), "{}");
+        activate_source(&mut world, &source(&format!("{plain}, exceeded: deny")));
+        assert_eq!((status(&world, None).used.unwrap(), verdict(&mut world, refund("ann", "4"))), ("3".into(), Deny));
         replays(&world);
     }
 }

@@ -1,11 +1,9 @@
-//! Budgets with an amount, a key or a window of their own. They are checked after the rules, for the call that would run.
-
-use assent_ledger::hash::Hash;
+//! Budgets that escalate, or have an amount, a key or a window of their own. They are checked after the rules, for the call that would run.
 
 use super::judgement::{CheckedCall, Judgement, against};
 use super::policy;
 use crate::bundle::{ApprovalNeed, Budget, Call, CounterTerms, Facts, Situation, Tool};
-use crate::counters::{CounterCharge, record_text, with_record};
+use crate::counters::{CounterCharge, record_text, reserved_use, with_record};
 use crate::decide::budgets::{estimate, for_each_holder};
 use crate::decide::call::CallRequest;
 use crate::decide::context::Context;
@@ -57,7 +55,7 @@ pub(super) fn charge<S: StateRead>(
             charging.charge(budget, &mut found);
         }
     }
-    if found.charges.len() > BUDGETS_PER_CALL_MAX {
+    if found.charges.len() + judged.effects.reserved.len() > BUDGETS_PER_CALL_MAX {
         // What cannot be charged must not run, observed or not.
         (judged.soft, found) = (false, Findings { denials: vec![ReasonCode::PolicyError], ..Findings::default() });
     }
@@ -66,8 +64,9 @@ pub(super) fn charge<S: StateRead>(
     judged.outcome.reasons.extend(found.reasons.into_iter().take(3));
     found.denials.into_iter().for_each(|code| against(&mut judged.outcome, code));
     called.work.knowledge.advise((called.bundle, tool), &[ReasonCode::FactMissing], &mut judged.outcome);
+    found.exceeded.dedup();
     if let Some(need) = found.approval.filter(|_| judged.outcome.verdict != Verdict::Deny) {
-        escalate(ctx, asked, called, need, judged);
+        escalate(ctx, asked, called, (need, &found.exceeded), judged);
     }
     found.exceeded
 }
@@ -116,10 +115,14 @@ impl<S: StateRead> Charging<'_, S> {
         });
         let (state, now, tenant) = (self.ctx.state, self.ctx.now, &self.asked.caller.tenant);
         for holder in holders {
-            let record =
-                record_text(state, (tenant, &self.asked.evaluate.environment), (budget, terms), (&holder, &key));
-            let (admits, used) =
-                with_record(state, tenant, &record, |known| (known.admits(&key, now), known.used(&key, now)));
+            let place = (tenant, self.asked.evaluate.environment.as_str());
+            let record = budget.own_counters().map(|terms| record_text(state, place, (budget, terms), (&holder, &key)));
+            let (admits, used) = match &record {
+                Some(text) => {
+                    with_record(state, tenant, text, |known| (known.admits(&key, now), known.used(&key, now)))
+                }
+                None => (true, reserved_use(state, place, budget, &holder, now)),
+            };
             if !admits {
                 found.reasons.push(reason("has no space for another key in its current window"));
                 found.denials.push(ReasonCode::BudgetExceeded);
@@ -128,7 +131,10 @@ impl<S: StateRead> Charging<'_, S> {
             let left = Amount::whole(self.judged.shares.of_budget(budget.limit)).minus(used);
             // A caller's estimate of 0 does not pass a budget that is used up.
             if amount > left || (left.0 == 0 && unit.is_some()) {
-                found.reasons.push(reason(&format!("has {left} left of {} per {}", budget.limit, terms.window_text)));
+                let (limit, window) = (budget.limit, &terms.window_text);
+                found
+                    .reasons
+                    .push(reason(&format!("has {left} left of {limit} per {window}, and this call needs {amount}")));
                 match terms.approval.clone() {
                     Some(need) => {
                         found.exceeded.push(budget.id.to_string());
@@ -137,13 +143,9 @@ impl<S: StateRead> Charging<'_, S> {
                     None => found.denials.push(ReasonCode::BudgetExceeded),
                 }
             }
-            found.charges.push(CounterCharge {
-                record,
-                key: key.clone(),
-                unit: unit.clone(),
-                ends: terms.end(now),
-                amount,
-            });
+            let charge =
+                |record| CounterCharge { record, key: key.clone(), unit: unit.clone(), ends: terms.end(now), amount };
+            found.charges.extend(record.map(charge));
         }
     }
 }
@@ -153,17 +155,19 @@ fn escalate<S: StateRead>(
     ctx: &Context<'_, S>,
     asked: &CallRequest<'_>,
     called: &CheckedCall<'_>,
-    mut need: ApprovalNeed,
+    (mut need, exceeded): (ApprovalNeed, &[String]),
     judged: &mut Judgement,
 ) {
     let outcome = &mut judged.outcome;
     need.required = need.required.max(called.adjustment.approvers());
     let need = outcome.approval.take().into_iter().chain(outcome.granted.take()).fold(need, ApprovalNeed::and);
     let needs_signatures = called.bundle.demands_signatures_for_all();
-    // An approval with this digest has ended if other budgets are exceeded now. One without it was not about any budget.
-    let has_digest = |id| ApprovalDetailsRecord::of(ctx.state, &asked.caller.tenant, id).facts != Hash::default();
+    let has_shown_all = |id| {
+        let shown = ApprovalDetailsRecord::of(ctx.state, &asked.caller.tenant, id).exceeds.ids;
+        exceeded.iter().all(|budget| shown.contains(budget))
+    };
     let is_granted = asked.approved_by.is_some_and(|given| {
-        given.granted.meets(&need) && (given.signed || !needs_signatures) && has_digest(given.approval)
+        given.granted.meets(&need) && (given.signed || !needs_signatures) && has_shown_all(given.approval)
     });
     if is_granted && outcome.verdict != Verdict::Escalate {
         outcome.codes.extend((outcome.verdict == Verdict::Allow).then_some(ReasonCode::Approved));

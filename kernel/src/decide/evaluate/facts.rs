@@ -20,10 +20,7 @@ pub(super) fn knowledge<S: StateRead>(
     who: &ActingSubject<'_>,
     bundle: &CompiledBundle,
 ) -> Knowledge {
-    let view = view(ctx, asked, who.run_id);
-    // An implicit run mixes the conversations of all end users, and a step does not say whose it is.
-    let hears = !who.run.implicit || view.end_user.is_empty();
-    Knowledge::new(bundle, view, hears)
+    Knowledge::new(bundle, view(ctx, asked, who.run_id))
 }
 
 fn view<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>, run_id: &str) -> FactView {

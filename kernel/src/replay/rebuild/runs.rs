@@ -4,7 +4,7 @@ use assent_ledger::ids::Time;
 
 use super::payload::stand_in;
 use crate::command::{CommandBody, RetentionCommand, RunCommand, RunRequest};
-use crate::event::{EventBody, JUSTIFICATION_ROLE, ModeTrigger, RunCloseReason, STEP_ROLE};
+use crate::event::{END_USER_ROLE, EventBody, JUSTIFICATION_ROLE, ModeTrigger, RunCloseReason, STEP_ROLE};
 use crate::replay::recorded::{Payloads, Recorded};
 
 /// The command about a run that an entry records; `None` for what a call does to its run. No decision reads a justification or the
@@ -41,7 +41,7 @@ pub(super) fn command(
         }
         EventBody::RunStep(body) => {
             let committed = recorded.entry.payloads.iter().find(|payload| payload.role == STEP_ROLE);
-            RunCommand::RecordStep {
+            let step = RunCommand::RecordStep {
                 run_id: if implicit { String::new() } else { run_id },
                 subject: Some(body.subject.clone()),
                 kind: body.kind,
@@ -49,6 +49,11 @@ pub(super) fn command(
                 labels: body.labels.clone(),
                 content_type: committed.map(|payload| payload.content_type.clone()).unwrap_or_default(),
                 content: stand_in(recorded, STEP_ROLE, payloads).unwrap_or_default(),
+            };
+            match stand_in(recorded, END_USER_ROLE, payloads) {
+                // The stand-in for an erased name is zeros, which no name can contain.
+                Some(name) => step.written_by(String::from_utf8_lossy(&name).replace('\0', "x"))?,
+                None => step,
             }
         }
         _ => return None,

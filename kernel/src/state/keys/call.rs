@@ -6,7 +6,8 @@ use assent_ledger::ids::{Seq, TenantId, Time};
 use super::recent_calls::CallDigest;
 use crate::codec::{Appended, Bytes, List, Pair, Plain, Text, record};
 use crate::limits::{
-    END_USER_BYTES_MAX, INDEXED_APPROVALS_MAX, NAME_BYTES_MAX, PAYLOAD_BYTES_MAX, SUSPENDED_CALLS_MAX,
+    BUDGETS_PER_CALL_MAX, END_USER_BYTES_MAX, INDEXED_APPROVALS_MAX, NAME_BYTES_MAX, PAYLOAD_BYTES_MAX,
+    SUSPENDED_CALLS_MAX,
 };
 use crate::state::{Record, StateKey, StateRead};
 use crate::terms::approval::Binding;
@@ -39,6 +40,8 @@ record! {
         pub has_unknown_outcome: bool,
         /// Whether its decision has the payload `facts`, even if that was erased.
         pub uses_facts: bool as Appended,
+        /// The [salt](crate::state::StateWrite::salt) of the payloads that it keeps for facts.
+        pub(crate) salt: Hash as Appended,
     }
 
     /// The state of an approval that [`ApprovalRecord`](super::ApprovalRecord) has no field for.
@@ -59,6 +62,14 @@ record! {
         pub call: Option<Hash>,
         /// The digest of the facts that its call's decision has relied on; zeros if that has no payload `facts`.
         pub facts: Hash as Appended,
+        /// The budgets that its approvers were asked to exceed. It must be empty without `facts`, which precedes it in the encoding.
+        pub(crate) exceeds: BudgetIds as Appended,
+    }
+
+    /// Ids of budgets.
+    #[derive(Debug, Clone, PartialEq, Eq, Default)]
+    pub(crate) struct BudgetIds {
+        pub(crate) ids: Vec<String> as List<Text<NAME_BYTES_MAX>, BUDGETS_PER_CALL_MAX>,
     }
 
     /// The end users who have an approval or a refusal of one call. It keeps their names, and digests of them, out of the state's keys.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, Time};
 
 use crate::codec::{CodecError, Coded, List, Plain, Reader, Text, Writer, record};
@@ -14,6 +15,8 @@ record! {
         pub(crate) counters: Vec<Counter> as List<Plain, SHARD_COUNTERS_MAX>,
         /// What erased keys have used. It counts for every key of the shard, so that an erasure frees nothing.
         pub(crate) erased: Slots,
+        /// See [`StateWrite::salt`](crate::state::StateWrite::salt).
+        pub(crate) salt: Hash,
     }
 
     /// What one key has used.

@@ -31,6 +31,8 @@ record! {
         pub(crate) lacks_messages: bool,
         /// While an expiry row refers to the record: the time at which its newest content expires.
         pub(crate) watched_until: Option<Time>,
+        /// See [`StateWrite::salt`](crate::state::StateWrite::salt).
+        pub(crate) salt: Hash,
     }
 
     /// One fact of a run in one environment.
@@ -47,7 +49,7 @@ record! {
         pub(crate) is_incomplete: bool,
         /// The last entry that changed a row or `is_incomplete`.
         pub(crate) changed: Seq,
-        /// The end of the last call that forgets rows. A result that was requested before it may be outdated.
+        /// The last entry whose effect on a row is not in `rows`, such as a `forget`. A result that was requested before it may be outdated.
         pub(crate) forgotten: Seq,
     }
 
@@ -89,6 +91,8 @@ record! {
         pub(crate) time: Time,
         /// The name of the credential that recorded it, if that is valid for the whole tenant.
         pub(crate) credential: Option<String> as Text<NAME_BYTES_MAX>,
+        /// Empty if the step names none.
+        pub(crate) end_user: String as Text<END_USER_BYTES_MAX>,
         pub(crate) text: String as Text<USER_INPUT_BYTES_MAX>,
     }
 
@@ -166,8 +170,19 @@ impl Coded for FactValue {
 }
 
 impl FactRow {
+    /// The last entry that has set the row or made it unknown.
+    pub(crate) fn updated(&self) -> Seq {
+        self.entry.max(self.changed)
+    }
+
     pub(crate) fn bytes(&self) -> usize {
         ITEM_BYTES + self.key.len() + self.end_user.len() + self.value.as_ref().map_or(0, FactValue::bytes)
+    }
+}
+
+impl UserMessage {
+    pub(crate) const fn bytes(&self) -> usize {
+        ITEM_BYTES + self.end_user.len() + self.text.len()
     }
 }
 

@@ -3,7 +3,7 @@
 use assent_kernel::state::{Record, StateKey};
 
 use crate::call_lifecycle::{for_user, me, world_at};
-use crate::support::desk::{call, perform, start, user_input};
+use crate::support::desk::{call, perform, start, user_input_of};
 
 const SOURCE: &str = "
 form: short
@@ -14,7 +14,7 @@ rules: [{decision: allow}]
 
 pub fn records() -> Vec<(StateKey, Record)> {
     let mut world = world_at(13, SOURCE);
-    world.must(me(), user_input("run-1", "words"));
+    world.must(me(), user_input_of("end-user", "run-1", "words"));
     perform(&mut world, for_user("end-user", call("tool", r#"{"key":"row","amount":1.5}"#)), "[7]");
     start(&mut world, for_user("end-user", call("tool", r#"{"key":"running","amount":2}"#)));
     let kinds: [fn(&StateKey) -> bool; 4] = [

@@ -15,7 +15,8 @@ pub fn commands() -> Vec<CommandBody> {
     let conversation = &mut call.context.conversation;
     (conversation.end_user, conversation.hidden_parameters, conversation.local_node) = (some("end-user"), true, true);
     let answer = QuestionAnswer::new("approval".into(), some("stated"), b"answer".to_vec());
-    vec![CommandBody::Evaluate(Box::new(call)), CommandBody::AnswerQuestion(Box::new(answer))]
+    let words = crate::support::desk::user_input_of("end-user", "run", "words");
+    vec![CommandBody::Evaluate(Box::new(call)), CommandBody::AnswerQuestion(Box::new(answer)), words]
 }
 
 /// The first example of each kind that has new fields, with those set.

@@ -111,6 +111,11 @@ pub fn user_input(run_id: &str, text: &str) -> CommandBody {
     })
 }
 
+pub fn user_input_of(end_user: &str, run_id: &str, text: &str) -> CommandBody {
+    let CommandBody::Run(step) = user_input(run_id, text) else { unreachable!() };
+    run(step.written_by(end_user.into()).unwrap())
+}
+
 /// A payload of the last entry.
 pub fn last_payload(world: &World, role: &str) -> Option<Vec<u8>> {
     let (entries, book) = record(world);

@@ -174,7 +174,7 @@ kinds! {
         RunCommand::SetRunMode { mode: RunMode::Quarantined | RunMode::Closed, .. } => "run-quarantined",
         RunCommand::ReleaseQuarantine { .. } => "release-quarantine",
         RunCommand::AttachTaint { .. } => "attach-taint",
-        RunCommand::RecordStep { .. } => "record-step",
+        RunCommand::RecordStep { .. } | RunCommand::RecordUserInput { .. } => "record-step",
     };
     scope(SCOPE) of SignalScope {
         SignalScope::Tenant => "signal-of-tenant",

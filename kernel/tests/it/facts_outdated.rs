@@ -1,0 +1,106 @@
+//! A row must not stay known once a later result or a write may have made it untrue, and its record must confirm no guess.
+
+use assent_kernel::command::Completion::Success;
+use assent_kernel::event::OUTPUT_ROLE;
+use assent_kernel::reason::ReasonCode::FactMissing;
+use assent_kernel::state::StateKey;
+use assent_kernel::verdict::Verdict::{Allow, Deny};
+
+use crate::call_lifecycle::{for_user, replays, world_at};
+use crate::facts::{DESK, PENDING, cancel, desk, look_up, pay, refund};
+use crate::facts_traps::overwriting;
+use crate::support::World;
+use crate::support::desk::*;
+use crate::support::erasure::erase_all;
+
+const CANCELLED: &str = r#"{"id":"A1","status":"cancelled"}"#;
+
+#[test]
+fn a_result_that_when_excludes_outdates_the_row_that_it_names() {
+    let mut world = desk();
+    let list = |world: &mut World, result: &str| perform(world, call("list_payees", "{}"), result);
+    list(
+        &mut world,
+        r#"[{"iban":"DE01","trusted":true},{"iban":"DE02","trusted":true},{"iban":"DE03","trusted":true}]"#,
+    );
+    list(
+        &mut world,
+        r#"[{"iban":"DE01","trusted":false},{"iban":"DE02","trusted":true},{"iban":"DE02","trusted":false}]"#,
+    );
+    assert_eq!(["DE01", "DE02", "DE03"].map(|to| verdict(&mut world, pay(to)) == Allow), [false, true, true]);
+    list(&mut world, r#"[{"iban":"DE01","trusted":true}]"#);
+    assert_eq!(verdict(&mut world, pay("DE01")), Allow);
+    replays(&world);
+}
+
+#[test]
+fn a_result_that_is_too_large_outdates_every_row_that_it_may_name() {
+    let mut world = desk();
+    look_up(&mut world, PENDING);
+    look_up(&mut world, &CANCELLED.replace("cancelled", &"x".repeat(300 << 10)));
+    assert_eq!(codes(&mut world, cancel())[0], FactMissing);
+}
+
+#[test]
+fn a_write_without_a_value_overwrites_the_value_of_a_look_up() {
+    let source = DESK
+        .replace(
+            "remember: [{fact: order,",
+            "remember: [{fact: refunded, key: result.id, value: 'false'}, {fact: order,",
+        )
+        .replace("!(args.id in facts.refunded)", "!facts.refunded[args.id]");
+    let mut world = world_at(13, &source);
+    look_up(&mut world, PENDING);
+    start(&mut world, refund(5));
+    assert_eq!(verdict(&mut world, refund(6)), Deny);
+}
+
+#[test]
+fn a_slow_read_does_not_replace_a_write_that_is_unreadable_or_erased() {
+    for (result, is_erased) in [(r#""done""#, false), (CANCELLED, true)] {
+        let mut world = world_at(13, &overwriting("result.id"));
+        look_up(&mut world, PENDING);
+        let slow = start(&mut world, call("get_order", "{}"));
+        perform(&mut world, cancel(), result);
+        if is_erased {
+            erase_all(&mut world, OUTPUT_ROLE);
+        }
+        slow.finish(&mut world, Success, PENDING);
+        assert_eq!(verdict(&mut world, cancel()), Deny, "{result}");
+    }
+}
+
+#[test]
+fn a_write_outdates_the_rows_of_other_end_users() {
+    let mut world = world_at(13, &overwriting("args.id"));
+    let read = |user| for_user(user, call("get_order", "{}"));
+    perform(&mut world, read("ann"), PENDING);
+    perform(&mut world, read("bob"), PENDING);
+    let slow = start(&mut world, read("eve"));
+    perform(&mut world, for_user("ann", cancel()), CANCELLED);
+    slow.finish(&mut world, Success, PENDING);
+    assert_eq!(["bob", "eve"].map(|user| verdict(&mut world, for_user(user, cancel()))), [Deny; 2]);
+    replays(&world);
+}
+
+/// The salt ends each record. After an erasure, the state must not reveal the salts under which earlier seals were made.
+#[test]
+fn records_with_erasable_text_are_salted() {
+    let source = format!("{DESK}budgets: [{{id: cap, key: end_user, limit: 9, per: day, match: {{tool: refund}}}}]");
+    let salts = |world: &World| -> Vec<Vec<u8>> {
+        let is_salted =
+            |key: &StateKey| matches!(key, StateKey::Facts(..) | StateKey::Counters(..) | StateKey::Outstanding(_));
+        let records = world.state.records().filter(|(key, _)| is_salted(key)).map(|(_, record)| record.encode());
+        records.map(|bytes| bytes[bytes.len() - 32..].to_vec()).collect()
+    };
+    let mut world = world_at(13, &source);
+    start(&mut world, for_user("ann", refund(5)));
+    let before = salts(&world);
+    assert_eq!(before.iter().collect::<std::collections::BTreeSet<_>>().len(), 3);
+    assert!(!before.contains(&vec![0; 32]));
+    erase_all(&mut world, assent_kernel::event::END_USER_ROLE);
+    let stored = world.state.export();
+    for salt in before {
+        assert!(!stored.iter().any(|(_, record)| record.windows(32).any(|bytes| bytes == salt)));
+    }
+}
