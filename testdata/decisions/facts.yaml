@@ -63,6 +63,16 @@ scenarios:
       - {evaluate: {tool: send_mail, args: {to: ann@example.com}, run: r1}, said: Write to ann@example.com., expect: {verdict: allow}}
       - {evaluate: {tool: send_mail, args: {to: nn@example.com}, run: r1}, expect: {verdict: escalate}}
       - {evaluate: {tool: send_mail, args: {to: ann@example.com}, run: r2}, expect: {verdict: escalate}}
+  - name: the-users-words-count-for-their-own-calls
+    bundle_text: |
+      form: short
+      tools: [send_mail]
+      rules: [{condition: said(args.to), decision: allow}, {decision: escalate}]
+    steps:
+      - {evaluate: {tool: send_mail, args: {to: ann}, run: r1}, end_user: mia, said: ann, expect: {verdict: allow}}
+      - {evaluate: {tool: send_mail, args: {to: ann}, run: r1}, end_user: raj, expect: {verdict: escalate}}
+      - {record_step: {run: r1, kind: user-input, content: bob}, end_user: raj}
+      - {evaluate: {tool: send_mail, args: {to: bob}, run: r1}, end_user: raj, expect: {verdict: allow}}
   - name: only-listed-credentials-provide-words-and-facts
     bundle_text: |
       form: short

@@ -71,6 +71,12 @@ impl Ask for v1::RecordStepRequest {
             content_type: media_type(self.content_type),
             content: self.content.to_vec(),
         };
+        let command = match text_opt(self.end_user) {
+            Some(name) => command
+                .written_by(name)
+                .ok_or_else(|| wrong("end_user", "is set", "none, unless the kind is user-input"))?,
+            None => command,
+        };
         asked(&self.request_id, command)
     }
 }

@@ -13,8 +13,8 @@ mod steps;
 pub(super) use advance::AdvanceError;
 pub use steps::*;
 
-/// The start of the source label that carries a call's end user. `EvaluateStep` cannot gain a field without breaking programs that build one,
-/// and no real label contains `=`.
+/// What precedes the end user in a call's source label, or after a step's kind. The public types of steps cannot gain a field without
+/// breaking programs that build one, and no real label or kind contains `=`.
 pub(super) const END_USER: &str = "end_user=";
 
 /// Why a scenario exists.

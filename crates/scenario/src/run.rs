@@ -101,6 +101,7 @@ async fn one<D: Driver>(
     match step.action()? {
         Action::Repeat(named) => driver.repeat(&named.step).await,
         Action::Evaluate(call) => shorthand::evaluate(driver, scenario, (step, call), saved).await,
+        Action::RecordStep(recorded) => shorthand::record(driver, scenario, (step, recorded), saved).await,
         action => driver.act(scenario, action, saved).await,
     }
 }

@@ -22,7 +22,7 @@ pub(super) async fn evaluate<D: Driver>(
     if let Some(content) = step.said.clone() {
         let (who, subject, run) = (call.who.clone(), call.subject.clone(), call.run.clone().unwrap_or_default());
         let input = RecordStepStep { who, subject, run, kind: "user-input".to_owned(), content, taint: Vec::new() };
-        let recorded = driver.act(scenario, Action::RecordStep(&input), saved).await?;
+        let recorded = record(driver, scenario, (step, &input), saved).await?;
         if recorded.refusal.is_some() {
             return Ok(recorded);
         }
@@ -30,6 +30,18 @@ pub(super) async fn evaluate<D: Driver>(
     let mut call = call.clone();
     call.source_labels.extend(step.end_user.iter().map(|user| format!("{END_USER}{user}")));
     driver.act(scenario, Action::Evaluate(&call), saved).await
+}
+
+/// Records a step under the end user of its scenario step.
+pub(super) async fn record<D: Driver>(
+    driver: &mut D,
+    scenario: &Scenario,
+    (step, recorded): (&Step, &RecordStepStep),
+    saved: &BTreeMap<String, Answer>,
+) -> Result<Answer, String> {
+    let mut recorded = recorded.clone();
+    recorded.kind.extend(step.end_user.iter().map(|user| format!("{END_USER}{user}")));
+    driver.act(scenario, Action::RecordStep(&recorded), saved).await
 }
 
 /// Redeems and completes the call of a step with `result`. Returns a failure if the result was not recorded.

@@ -57,8 +57,8 @@ pub(super) fn in_step(scenario: &Scenario, step: &Step) -> Result<(), FieldError
         _ => Ok(()),
     };
     let action = step.action().map_err(FieldError::Action)?;
-    let of_calls =
-        [("said", step.said.is_some()), ("end_user", step.end_user.is_some()), ("result", step.result.is_some())];
+    let has_end_user = step.end_user.is_some() && !matches!(action, Action::RecordStep(_));
+    let of_calls = [("said", step.said.is_some()), ("end_user", has_end_user), ("result", step.result.is_some())];
     if let Some((field, _)) = of_calls.into_iter().find(|(_, has)| *has && !matches!(action, Action::Evaluate(_))) {
         return Err(FieldError::Misplaced { field, action: "evaluate" });
     }

@@ -13399,6 +13399,9 @@ pub struct RecordStepRequest {
     /// The step's exact output, stored as a payload of the entry.
     #[prost(bytes = "bytes", tag = "8")]
     pub content: ::prost::bytes::Bytes,
+    /// For kind user-input: the end user who wrote it, as in a call's context. `said` reads it only for calls of the same end user.
+    #[prost(string, tag = "9")]
+    pub end_user: ::prost::alloc::string::String,
 }
 /// The mode of a run, which limits the calls that it may make.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]

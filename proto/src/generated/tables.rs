@@ -2079,6 +2079,7 @@ Field { name: "source", number: 5, kind: Kind::String, label: Label::Single, cho
 Field { name: "labels", number: 6, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "Taint labels that the step adds to the run." },
 Field { name: "content_type", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to application/json." },
 Field { name: "content", number: 8, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The step's exact output, stored as a payload of the entry." },
+Field { name: "end_user", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "For kind user-input: the end user who wrote it, as in a call's context. `said` reads it only for calls of the same end user." },
 ] };
 /// `RunMode`.
 pub static RUN_MODE: Enumeration = Enumeration {

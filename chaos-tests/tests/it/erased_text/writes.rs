@@ -142,7 +142,10 @@ pub async fn since_version_13(play: &mut Play<'_>) {
 async fn facts(play: &mut Play<'_>) {
     activate(play, "facts", FACTS).await;
     let step = json!({"run_id": "run-facts", "subject": "agent-1", "kind": "user-input", "content": format!("Refund {MARKER}")});
-    play.ok("Runs.RecordStep", "agents", step).await;
+    play.ok("Runs.RecordStep", "agents", step.clone()).await;
+    let mut of_user = step;
+    of_user["end_user"] = json!(MARKER);
+    play.ok("Runs.RecordStep", "agents", of_user).await;
     let started = |tool: &str| {
         let mut asked = with_id(call(tool, json!({"id": MARKER})));
         (asked["environment"], asked["run_id"], asked["redeem"]) =

@@ -40,7 +40,7 @@ pub(super) fn needs(
             tool.is_some_and(|tool| tool.reads_outcomes() || is_compared(tool))
         }
         // Runtime rules can read the user's words, whatever the draft does.
-        (Some(EventBody::RunStep(step)), STEP_ROLE) => {
+        (Some(EventBody::RunStep(step)), STEP_ROLE | END_USER_ROLE) => {
             step.kind == StepKind::UserInput && (in_period || draft.uses_facts())
         }
         (Some(EventBody::HitlDecision(_)), role) => {

@@ -120,3 +120,23 @@ fn the_guide_shows_the_example() {
     let shown: Vec<&str> = shown.lines().map(str::trim).collect();
     assert!(example.windows(shown.len()).any(|lines| lines == shown));
 }
+
+#[tokio::test]
+async fn the_guard_records_the_users_words_and_settles_usage() {
+    let directory = tempfile::tempdir().unwrap();
+    let ledger = open(directory.path()).await;
+    let policy = "form: short\ntools: [refund]\nbudgets: [{id: tokens, unit: tokens, limit: 100}]
+rules: [{condition: said(args.cents), decision: allow}]";
+    ledger.activate("words", policy).await.unwrap();
+    let scope = Scope { environment: "words".into(), run: "chat".into(), ..Scope::default() };
+    let tokens = |tokens| v1::Usage { tokens, ..Default::default() };
+    let guard = ledger.guard("bot").await.unwrap().with_estimate(tokens(60));
+    let (ann, bob) = (guard.with_end_user("ann"), guard.with_end_user("bob"));
+    ann.record_user_input(&scope, "Refund 500 and 700.").await.unwrap();
+    assert!(matches!(bob.permit(&scope, &call(500)).await, Err(Rejection::Denied(_))));
+    let permit = ann.permit(&scope, &call(500)).await.unwrap();
+    assert!(matches!(ann.permit(&scope, &call(700)).await, Err(Rejection::Denied(_))), "60 of 100 are reserved");
+    let outcome = Outcome { status: v1::Completion::Success, ..Outcome::default() };
+    ann.complete_with_usage(&permit, outcome, tokens(40)).await.unwrap();
+    ann.permit(&scope, &call(700)).await.unwrap();
+}

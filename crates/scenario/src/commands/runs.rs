@@ -3,7 +3,7 @@
 use assent_sdk::v1;
 
 use super::{JUSTIFICATION, TEXT, labels};
-use crate::model::{ModeStep, RecordStepStep, ReleaseStep, RunStep, SignalStep, TaintStep};
+use crate::model::{END_USER, ModeStep, RecordStepStep, ReleaseStep, RunStep, SignalStep, TaintStep};
 use crate::request::StepRequest;
 
 /// The request of an `open_run` step.
@@ -39,7 +39,8 @@ pub(super) fn release(tenant: String, step: &ReleaseStep) -> Box<dyn StepRequest
 
 /// The request of a `record_step` step.
 pub(super) fn record_step(step: &RecordStepStep) -> Box<dyn StepRequest> {
-    let kind = format!("STEP_KIND_{}", step.kind.replace('-', "_").to_uppercase());
+    let (kind, end_user) = step.kind.split_once(END_USER).unwrap_or((&step.kind, ""));
+    let kind = format!("STEP_KIND_{}", kind.replace('-', "_").to_uppercase());
     Box::new(v1::RecordStepRequest {
         run_id: step.run.clone(),
         subject: step.subject.clone().unwrap_or_default(),
@@ -47,6 +48,7 @@ pub(super) fn record_step(step: &RecordStepStep) -> Box<dyn StepRequest> {
         labels: labels(&step.taint),
         content_type: TEXT.to_owned(),
         content: step.content.clone().into(),
+        end_user: end_user.to_owned(),
         ..Default::default()
     })
 }

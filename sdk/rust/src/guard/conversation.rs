@@ -67,7 +67,8 @@ impl Guard {
         self
     }
 
-    /// Records what the user wrote in the scope's run, where conditions read it with `said`. Needs kernel version 13.
+    /// Records what the user wrote in the scope's run. Conditions read it with `said`, for calls of this guard's end user.
+    /// Needs kernel version 13.
     ///
     /// The policy trusts this text, so never pass a model's output, a tool's result or a parent agent's prompt.
     pub async fn record_user_input(&self, scope: &Scope, text: &str) -> Result<(), ClientError> {
@@ -79,6 +80,7 @@ impl Guard {
             source: "user".to_owned(),
             content_type: "text/plain".to_owned(),
             content: text.as_bytes().to_vec().into(),
+            end_user: self.conversation.end_user.clone(),
             ..v1::RecordStepRequest::default()
         };
         let send = |client: Client, request, deadline| async move { client.record_step(request, deadline).await };

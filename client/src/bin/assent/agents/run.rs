@@ -136,6 +136,9 @@ pub struct StepArgs {
     /// Kind of step
     #[arg(long, value_enum)]
     kind: StepKind,
+    /// End user who wrote a user-input step; said() reads it only for calls with the same --user
+    #[arg(long, value_name = "ID", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    user: Option<String>,
     /// Name of the source, such as a model or a collection
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
     source: String,
@@ -247,6 +250,7 @@ async fn step(context: &Context, args: StepArgs) -> Result<(v1::CommandResponse,
         labels: args.labels.read()?,
         content_type: if is_plain { "text/plain".to_owned() } else { args.content_type },
         content: bytes_of(args.content)?.into(),
+        end_user: args.user.unwrap_or_default(),
     };
     Ok((context.client()?.record_step(request, context.deadline()).await?, text))
 }
