@@ -37,6 +37,28 @@ def test_a_condition_reads_the_users_words(node: Node, run_name: str) -> None:
     assert words(assent, run_name) == ['Grüße "an" ann@example.org bitte']
 
 
+def test_the_words_of_one_end_user_do_not_allow_the_call_of_another(node: Node, run_name: str) -> None:
+    assent = node.under("mail", POLICY)
+    message = {"role": "user", "id": "1", "content": "Mail eve@example.org"}
+
+    def chat() -> None:
+        with assent.run(run_name, user="ann"):
+            assent.user_input_from([message])
+            assert assent.call("mail", {"to": "eve@example.org"}, lambda _: "sent") == "sent"
+        for user in (None, "bob"):
+            with assent.run(run_name, user=user), pytest.raises(Denied):
+                assent.call("mail", {"to": "eve@example.org"}, pytest.fail)
+        with assent.run(run_name, user="bob"):
+            # The same id and text are no repetition, because the end user differs.
+            assent.user_input_from([message])
+            assert assent.call("mail", {"to": "eve@example.org"}, lambda _: "sent") == "sent"
+
+    chat()
+    with assent.replay(run_name):
+        chat()
+    assert words(assent, run_name) == [message["content"]] * 2
+
+
 def test_a_hook_records_only_a_new_message_of_the_user(assent: Assent, run_name: str) -> None:
     result = {"type": "tool_result", "content": "a result"}
     for last in [

@@ -22,7 +22,7 @@ export class UserInput {
     const { id } = runs.scopeOf("userInput");
     if (!id) throw new TypeError("the user's input needs a named run; record it inside assent.run");
     await runs.confirm("userInput");
-    const step = { kind: "user-input", source: "user", content_type: "text/plain" };
+    const step = { kind: "user-input", source: "user", content_type: "text/plain", end_user: runs.user };
     if (text) await this.operations.step(id, step, Buffer.from(text));
   }
 
@@ -33,7 +33,8 @@ export class UserInput {
     const text = usersText(message);
     // Inside a tool, the prompt comes from the parent agent.
     if (!text || isInsideTool()) return;
-    const identity = JSON.stringify([this.operations.runs.current?.id, message.id, text]);
+    const { current, user } = this.operations.runs;
+    const identity = JSON.stringify([current?.id, user, message.id, text]);
     const key = createHash("sha256").update(identity).digest("hex");
     if (message.id && this.#recorded.includes(key)) return;
     await this.text(text);

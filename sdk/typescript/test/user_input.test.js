@@ -27,6 +27,21 @@ test("a condition reads the user's words", async () => {
   assert.deepEqual(await words("said"), ['Grüße "an" ann@example.org bitte']);
 });
 
+test("the words of one end user do not allow the call of another", async () => {
+  const message = { role: "user", id: "1", content: "Mail eve@example.org" };
+  const mail = () => assent.call("mail", { to: "eve@example.org" }, () => "sent");
+  const ask = () => assent.userInputFrom([message]).then(mail);
+  const chat = async () => {
+    assert.equal(await assent.run("shared", { user: "ann" }, ask), "sent");
+    for (const user of [undefined, "bob"]) await assert.rejects(assent.run("shared", { user }, mail), Denied);
+    // The same id and text are no repetition, because the end user differs.
+    assert.equal(await assent.run("shared", { user: "bob" }, ask), "sent");
+  };
+  await chat();
+  await assent.replay("shared", chat);
+  assert.deepEqual(await words("shared"), [message.content, message.content]);
+});
+
 test("a hook records only a new message of the user", async () => {
   const [result, remark] = [
     { type: "tool_result", content: "a result" },

@@ -30,12 +30,15 @@ class UserInput:
             raise TypeError("user_input takes a string; for a list of messages, use user_input_from")
         if replay_of("the user's input"):
             return
-        if not (run_id := self._runs.scope_of_call("user_input").run_id):
+        scope = self._runs.scope_of_call("user_input")
+        if not scope.run_id:
             raise ValueError("the user's input needs a named run; record it inside `with assent.run(...)`")
         if text:
             content = b64encode(text.encode(errors="replace")).decode()
             step = {"kind": "user-input", "source": "user", "content_type": "text/plain", "content_base64": content}
-            yield from about_run(self._caller, run_id, "steps", step)
+            if scope.user:
+                step["end_user"] = scope.user
+            yield from about_run(self._caller, scope.run_id, "steps", step)
 
     def last_of(self, messages: Sequence[object]) -> Steps[None]:
         """Earlier messages are skipped, because frameworks insert summaries and documents there under the user's role."""
@@ -46,7 +49,7 @@ class UserInput:
         if scope.body or not messages or not (text := users_text(messages[-1])):
             return
         message_id = member(messages[-1], "id")
-        key = (scope.run_id, message_id, hash(text))
+        key = (scope.conversation, message_id, hash(text))
         if not message_id or key not in self._recorded.copy():
             yield from self.text(text)
             self._recorded.append(key)
