@@ -17,8 +17,8 @@ const UNSENT = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "UND_ERR_CONNECT_TIMEO
 const guardedClients = new WeakSet<object>();
 /** The guard's errors, by the headers of the response that stands for each. The libraries would retry a thrown one. */
 const refusals = new WeakMap<Headers, Error>();
-/** Set while a client builds an HTTP request. */
-const building = new AsyncLocalStorage<true>();
+/** Set while a client makes an HTTP request or a copy of itself. */
+const working = new AsyncLocalStorage<true>();
 const dropped = new FinalizationRegistry<ModelCall>(call => call.abandon());
 
 /** An allowed request, whose outcome is recorded once. */
@@ -52,8 +52,8 @@ class ModelCall {
 }
 
 export function guardClient(client: Json, options: ModelOptions, start: Start): void {
-  const { fetch: original, withOptions, makeStatusError, buildRequest, buildURL } = Object(client);
-  if (![original, withOptions, makeStatusError, buildRequest, buildURL].every(each => typeof each === "function"))
+  const { fetch: original, withOptions, makeStatusError } = Object(client);
+  if (![original, withOptions, makeStatusError].every(each => typeof each === "function"))
     throw new TypeError("guardModel takes a client of the packages openai or @anthropic-ai/sdk");
   if (guardedClients.has(client)) throw new TypeError("this client is guarded already, and would be charged twice");
   guardedClients.add(client);
@@ -66,12 +66,26 @@ export function guardClient(client: Json, options: ModelOptions, start: Start): 
     guardClient(copy, options, start);
     return copy;
   };
-  client.buildRequest = (...args: unknown[]) => building.run(true, () => buildRequest.apply(client, args));
-  client.buildURL = (path: string, ...rest: unknown[]) => {
-    // `ResponsesWS` takes only its address and key from the client.
-    if (path === "/responses" && !building.getStore()) throw unmetered("a WebSocket");
-    return buildURL.call(client, path, ...rest);
+  if (client.responses) refuseWebSockets(client);
+}
+
+/** OpenAI's WebSocket classes bypass `fetch`, so they are stopped where they read the client's settings. */
+function refuseWebSockets(client: Json): void {
+  for (const name of ["makeRequest", "buildRequest", "withOptions"]) {
+    const method = client[name];
+    client[name] = (...args: unknown[]) => working.run(true, () => method.apply(client, args));
+  }
+  const checked = <T>(setting: T): T => {
+    if (!working.getStore()) throw unmetered("a WebSocket");
+    return setting;
   };
+  const { buildURL, _options: options } = client;
+  // `ResponsesWS` asks for its address.
+  client.buildURL = (path: string, ...rest: unknown[]) =>
+    buildURL.call(client, path === "/responses" ? checked(path) : path, ...rest);
+  // The Realtime classes call no method, but read this private option. The public `apiKey` and `baseURL` must stay readable.
+  const { apiKey } = options;
+  Object.defineProperty(options, "apiKey", { enumerable: false, get: () => checked(apiKey) });
 }
 
 function refusal(error: unknown): Response {
@@ -103,14 +117,16 @@ async function send(
     init.signal?.throwIfAborted();
     isSent = true;
     response = await original(url, { ...init, body: exchange.content });
+    // The body of node-fetch is a Node stream, which has no reader, and whose clone stalls until the original is read.
+    if (response.ok && response.body && !response.body.getReader) response = withBody(response, response.body);
     if (response.ok && response.body && response.headers.get("content-type")?.includes("text/event-stream")) {
       init.signal?.addEventListener("abort", call.abandon, { once: true });
-      return Object.defineProperty(new Response(events(call, response.body), response), "url", { value: response.url });
+      return withBody(response, events(call, response.body));
     }
     if (response.ok) exchange.read(await response.clone().text());
   } catch (error) {
-    const { name, cause } = Object(error);
-    await call.fail(String(name), !isSent || UNSENT.includes(cause?.code)).catch(() => undefined);
+    const { name, code, cause } = Object(error);
+    await call.fail(String(name), !isSent || UNSENT.includes(cause?.code ?? code)).catch(() => undefined);
     throw error;
   }
   const { ok, status } = response;
@@ -118,6 +134,10 @@ async function send(
   const isFree = (status >= 400 && status < 500 && status !== 408) || status === 529;
   await (ok ? call.settle() : call.fail(`HTTP ${status}`, isFree));
   return response;
+}
+
+function withBody(response: Response, body: AsyncIterable<Uint8Array>): Response {
+  return Object.defineProperty(new Response(body, response), "url", { value: response.url });
 }
 
 /** The body of a streamed response. Its last event is passed on only when the outcome is recorded. */
@@ -141,7 +161,8 @@ function events(call: ModelCall, body: ReadableStream<Uint8Array>): ReadableStre
     },
     cancel(reason) {
       call.abandon();
-      return source.cancel(reason);
+      // Not awaited: a Node stream ends only after its pending read, and the libraries abort that once this returns.
+      source.cancel(reason).catch(() => undefined);
     },
   });
   dropped.register(stream, call);

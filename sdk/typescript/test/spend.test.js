@@ -8,7 +8,11 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import Anthropic from "@anthropic-ai/sdk";
 import { Denied, ReplayError } from "assent-ledger";
-import OpenAI from "openai";
+import nodeFetch from "node-fetch";
+import OpenAI, { AzureOpenAI } from "openai";
+import { OpenAIRealtimeWS as BetaRealtimeWS } from "openai/beta/realtime/ws";
+import { OpenAIRealtimeWebSocket } from "openai/realtime/websocket";
+import { OpenAIRealtimeWS } from "openai/realtime/ws";
 import { ResponsesWS } from "openai/resources/responses/ws";
 import { apiOf, Exchange } from "../dist/model_usage.js";
 import { ModelServer, PRICES, USED } from "./support/model_server.js";
@@ -189,6 +193,23 @@ for (const Client of [OpenAI, Anthropic]) {
     assert.equal(await reserve(rest), "ran");
   });
 
+  inRun(`${Client.name}: a client with node-fetch is charged`, async () => {
+    const client = guarded(Client).withOptions({ fetch: nodeFetch, maxRetries: 0 });
+    const create = () => chat(client).create({ ...CHAT, stream: true });
+    // The second response exceeds the buffers of a Node stream.
+    server.faults = [undefined, { id: "x".repeat(200_000) }, "break", "stall"];
+    assert.match(JSON.stringify(await all(create())), /"hél".*"lo"/);
+    assert.equal((await chat(client).create(CHAT)).id.length, 200_000);
+    await Promise.all([nextOutcome(), assert.rejects(all(create()))]);
+    const left = nextOutcome();
+    for await (const _ of await create()) break;
+    await left;
+    const closed = await new ModelServer().start();
+    closed.stop();
+    await assert.rejects(chat(client.withOptions({ baseURL: closed.baseURL })).create(CHAT), Client.APIConnectionError);
+    assert.deepEqual(await used(), [USED, USED, KEPT, KEPT, FREE]);
+  });
+
   for (const record of [undefined, true]) {
     inRun(`${Client.name}: prompts and answers are ${record ? "recorded on request" : "not recorded"}`, async () => {
       await chat(guarded(Client, { record })).create(CHAT);
@@ -251,12 +272,27 @@ inRun("a request that cannot be metered is not sent", async () => {
   await assert.rejects(client.responses.create({ model: "m", input: "" }), { code: "NO_OUTPUT_LIMIT" });
   await assert.rejects(client.images.generate({ prompt: "" }), { code: "UNMETERED" });
   await assert.rejects(claude.messages.batches.create({ requests: [] }), { code: "UNMETERED" });
-  assert.throws(() => new ResponsesWS(client), { code: "UNMETERED" });
   const replaced = guarded(OpenAI, { prices: undefined }).responses.create({ ...RESPONSE, model: "large" });
   await assert.rejects(replaced, /the policy changes the request/);
   assert.deepEqual([server.requests, await used()], [[], [FREE]]);
   assert.throws(() => assent.guardModel({}), /takes a client/);
   assert.throws(() => guarded(OpenAI, { prices: { m: { input: 1 } } }), /the price of m/);
+});
+
+inRun("a WebSocket is refused, and the client's key still serves requests", async () => {
+  const [{ baseURL }, refused] = [server, { code: "UNMETERED", message: /cannot meter a WebSocket/ }];
+  const azure = assent.guardModel(new AzureOpenAI({ apiKey: "none", apiVersion: "1", baseURL }), { prices: PRICES });
+  for (const client of [guarded(OpenAI), guarded(OpenAI).withOptions({ apiKey: async () => "none" }), azure]) {
+    assert.throws(() => new ResponsesWS(client), refused);
+    for (const Socket of [OpenAIRealtimeWS, OpenAIRealtimeWebSocket, BetaRealtimeWS]) {
+      assert.throws(() => new Socket({ model: "m" }, client), refused);
+      await assert.rejects(Socket.create(client, { model: "m" }), refused);
+      await assert.rejects(Socket.azure(client, { deploymentName: "m" }), refused);
+    }
+    await chat(client).create(CHAT);
+  }
+  assert.deepEqual(await used(), [USED, USED, USED]);
+  assert.equal(guarded(OpenAI).withOptions({}).apiKey, "none");
 });
 
 inRun("a replay sends nothing", async () => {
