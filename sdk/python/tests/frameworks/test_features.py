@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import subprocess
 from pathlib import Path
 
@@ -71,3 +72,19 @@ def test_langchain_records_only_the_users_messages(office: dict[str, str], tmp_p
     script, task = Path(__file__).with_name("langchain_user_input.py"), "Pay invoice I-1 over 5."
     printed = output("langchain", script, task, **office, PYTHONPATH=str(EXAMPLES), HOME=str(tmp_path))
     assert printed.splitlines()[-1] == "['first', 'second']"
+
+
+@pytest.mark.parametrize("framework", ["adk", "claude", "crewai", "openai", "pydantic"])
+def test_one_line_records_the_users_words(node: Node, office: dict[str, str], tmp_path: Path, framework: str) -> None:
+    policy = tmp_path / "said.yaml"
+    rules = "rules: [{id: named, match: {}, condition: said(args.invoice_id), decision: allow}]"
+    policy.write_text((EXAMPLES / "policy.yaml").read_text().partition("rules:")[0] + rules)
+    node.run("policy", "activate", policy, "--tenant", "office", "--environment", f"said-{framework}")
+    script, task = Path(__file__).with_name("users_words.py"), "Pay invoice I-100 over 5."
+    quiet = {
+        "CREWAI_DISABLE_TELEMETRY": "true",
+        "CREWAI_TRACING_ENABLED": "false",
+        "OPENAI_AGENTS_DISABLE_TRACING": "1",
+    }
+    more = {"FRAMEWORK": framework, "PYTHONPATH": str(EXAMPLES), "HOME": str(tmp_path), "PATH": os.environ["PATH"]}
+    assert output(framework, script, task, **office, **more, **quiet).endswith(f"['I-100'] ['Hello.', '{task}']\n")
