@@ -23,19 +23,19 @@ const prompt = "Pay invoice I-1.";
 
 /** Has a framework's agent use a tool. */
 const FRAMEWORKS = {
-  "ai-sdk": execute => {
+  "ai-sdk": (execute, input = prompt) => {
     const tools = { [name]: ai.tool({ description, inputSchema: schema, execute }) };
-    return ai.generateText({ model: aiSdkModel(), prompt, stopWhen: ai.stepCountIs(5), tools });
+    return ai.generateText({ model: aiSdkModel(), prompt: input, stopWhen: ai.stepCountIs(5), tools });
   },
   langchain: (execute, middleware = []) => {
     const tools = [langchain.tool(execute, { name, description, schema })];
     const agent = langchain.createAgent({ model: new LangChainModel(), tools, middleware });
     return agent.invoke({ messages: [{ role: "user", content: prompt }] });
   },
-  "openai-agents": execute => {
+  "openai-agents": (execute, input = prompt) => {
     const tools = [openai.tool({ name, description, parameters: schema, execute })];
     const agent = new openai.Agent({ name: "Payer", model: openaiModel(), tools });
-    return new openai.Runner({ tracingDisabled: true }).run(agent, prompt);
+    return new openai.Runner({ tracingDisabled: true }).run(agent, input);
   },
 };
 
@@ -106,6 +106,21 @@ test("langchain: a stream that is read outside keeps its run, and a pause leaves
   assert.match(JSON.stringify(last), /The invoice is paid/);
   assert.deepEqual(await node.statuses("streamed"), ["suspended", "success"]);
 });
+
+for (const [framework, message] of [
+  ["ai-sdk", { role: "user", content: [{ type: "text", text: prompt }] }],
+  ["openai-agents", openai.user(prompt)],
+]) {
+  test(`${framework}: one line records the user's message`, async () => {
+    const [assent, run] = [node.client(), `words-${framework}`];
+    await assent.run(run, async () => {
+      await assent.userInputFrom([message]);
+      await FRAMEWORKS[framework](assent.tool(name, ({ amount }) => `paid ${amount}`).forModel, [message]);
+    });
+    const { steps } = await assent.recording(run);
+    assert.deepEqual([steps.map(({ content }) => content), await node.statuses(run)], [[prompt], ["success"]]);
+  });
+}
 
 test("langchain: only the user's message is recorded, and not a subagent's prompt", async () => {
   const assent = node.client();
