@@ -117,6 +117,8 @@ pub const FACT_BYTES_MAX: usize = 64 << 10;
 pub const FACT_KEY_BYTES_MAX: usize = 256;
 /// Most clauses of a run's calls that wait for an outcome.
 pub const RUNNING_FACT_CALLS_MAX: usize = 256;
+/// Most keys that one result notes as excluded for look-ups that are still running. With more, their whole results are outdated.
+pub(crate) const EXCLUDED_ROWS_MAX: usize = 32;
 /// Most rows that a decision lists as relied on. Beyond that it relies on whole tables.
 pub const FACT_READS_MAX: usize = 256;
 /// How long a run keeps a fact or a user's message.

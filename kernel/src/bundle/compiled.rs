@@ -219,11 +219,11 @@ impl CompiledBundle {
         tool.charged.1.iter().filter_map(|position| self.rates.get(usize::try_from(*position).ok()?))
     }
 
-    /// Whether a rule for the tool with this name reads a fact.
+    /// Whether a rule for the tool with this name reads a fact or the user's words.
     pub(crate) fn reads_facts_for(&self, tool: &str) -> bool {
         let positions = self.tool(tool).into_iter().flat_map(|tool| tool.rules.iter());
         let mut conditions = positions.filter_map(|position| at(&self.rules, *position)?.condition.as_ref());
-        conditions.any(|condition| !condition.facts().is_empty())
+        conditions.any(super::cel::Cel::reads_knowledge)
     }
 
     /// The rules to be asked about a call of a tool of this bundle, in their order; none is left out that could match.

@@ -63,7 +63,8 @@ impl<'b> Extraction<'b> {
         let remember = self.tool.facts.remember.iter().map(move |clause| {
             let key = clause.key.as_ref().map_or(Some(String::new()), key);
             let has_values = self.facts.tables.get(&clause.fact).is_some_and(|fact| fact.has_values);
-            let overwrites = has_values && !clause.keeps_first && !clause.is_lookup(self.tool);
+            let overwrites =
+                (has_values || clause.when.is_some()) && !clause.keeps_first && !clause.is_lookup(self.tool);
             (&*clause.fact, key, if overwrites { Change::Overwrites } else { Change::Adds })
         });
         let forget = self.tool.facts.forget.iter();
@@ -74,6 +75,11 @@ impl<'b> Extraction<'b> {
     pub(crate) fn forgets_unknown_key(&self, fact: &str) -> bool {
         let clauses = self.tool.facts.forget.iter().filter(|clause| *clause.fact == *fact);
         clauses.filter_map(|clause| clause.key.as_ref()).any(|key| self.key_of_arguments(key).is_none())
+    }
+
+    /// Whether a write can have produced a row of a fact. No look-up may remove that, or a stale one would reset "once only".
+    pub(crate) fn has_writes(&self, fact: &str) -> bool {
+        self.facts.tables.get(fact).is_none_or(|fact| fact.has_writes)
     }
 
     /// The clauses that remember a fact.

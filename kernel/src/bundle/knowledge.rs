@@ -92,6 +92,7 @@ impl Knowledge {
             key: bundle.meaning.text(key).into_owned(),
             end_user: String::new(),
             value: FactValue::of_json(bundle.meaning.value(value).to_json()),
+            is_excluded: false,
             decision: entry,
             entry,
             changed: entry,

@@ -88,6 +88,8 @@ pub(super) struct Definition {
     has_keys: bool,
     /// Whether a row can have another value than `true`.
     pub(super) has_values: bool,
+    /// Whether a tool other than a look-up remembers it.
+    pub(super) has_writes: bool,
     /// The tools that an agent can be told to call for it. A write is none, or the agent would cancel an order to be compensated.
     pub(super) sources: Vec<Arc<str>>,
 }
@@ -230,6 +232,7 @@ impl BundleFacts {
                 digest: Hash::default(),
                 has_keys: clause.key.is_some(),
                 has_values: false,
+                has_writes: false,
                 sources: Vec::new(),
             };
             let table = facts.tables.entry(clause.fact.clone()).or_insert(new);
@@ -238,6 +241,7 @@ impl BundleFacts {
                 d.error(clause.at, BundleErrorKind::InvalidValue, message);
             }
             table.include(b"remember", tool, &clause.written);
+            table.has_writes |= !clause.is_lookup(tool);
             table.has_values |= !matches!(clause.value, Remembered::Presence);
             if clause.is_lookup(tool) && table.sources.last() != Some(&tool.name) {
                 table.sources.push(tool.name.clone());

@@ -7,7 +7,7 @@ use assent_ledger::ids::{Seq, Time};
 use crate::bundle::{Extraction, Remember};
 use crate::command::Completion;
 use crate::facts::FactView;
-use crate::limits::{FACT_BYTES_MAX, RUN_FACT_TABLES_MAX, RUNNING_FACT_CALLS_MAX};
+use crate::limits::{EXCLUDED_ROWS_MAX, FACT_BYTES_MAX, RUN_FACT_TABLES_MAX, RUNNING_FACT_CALLS_MAX};
 use crate::state::keys::FactsRecord;
 use crate::state::keys::facts::{Change, FactRow, FactTable, RunningCall};
 
@@ -61,7 +61,7 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
     let entry = outcome.template.entry;
     // They come from the clauses and not from `running`, because a second outcome can follow an unknown one.
     let forgets: Vec<_> = outcome.extraction.targets().filter(|(.., change)| *change == Change::Forgets).collect();
-    let mut remembered = Vec::new();
+    let mut tables = Vec::new();
     for table in record.tables.iter_mut().filter(|table| table.environment == view.environment) {
         // A call with an unknown outcome can still turn out to have succeeded.
         let is_over = |call: &mut RunningCall| {
@@ -80,32 +80,45 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
             lose(table, entry);
         }
         let remembering: Vec<&RunningCall> = ended.iter().filter(|call| call.change != Change::Forgets).collect();
-        for clause in outcome.extraction.remembering(&name).filter(|_| !remembering.is_empty()) {
-            remember(table, view, outcome, (clause, &remembering), is_stale);
-        }
-        if !remembering.is_empty() && outcome.status != Completion::Failure {
-            let is_shared = view.has_keys(&name) && remembering.iter().any(|call| call.change == Change::Overwrites);
-            remembered.push((table, is_shared));
-        }
+        let clauses = outcome.extraction.remembering(&name).filter(|_| !remembering.is_empty());
+        let are_read: Vec<bool> =
+            clauses.filter_map(|clause| remember(table, view, outcome, (clause, &remembering), is_stale)).collect();
+        let omission = remembering.first().filter(|_| !are_read.is_empty()).map(|call| {
+            if !view.has_keys(&name) {
+                Omission::Unknown
+            } else if remembering.iter().any(|call| call.change == Change::Overwrites) {
+                Omission::Overwritten
+            } else if is_stale || are_read.contains(&false) || outcome.extraction.has_writes(&name) {
+                Omission::Unknown
+            } else {
+                Omission::Excluded { decision: call.decision }
+            }
+        });
+        tables.push((table, omission));
     }
     outcome.extraction.restart();
-    remembered.into_iter().for_each(|(table, is_shared)| outdate(table, outcome, is_shared));
+    for (table, omission) in tables {
+        omission.into_iter().for_each(|omission| outdate(table, outcome, omission));
+        table.rows.retain(|row| !row.is_excluded || may_return(&table.running, &row.key));
+    }
     evict(record, entry);
 }
 
+/// Stores the rows of one clause, and returns whether it could read them; `None` if the call has failed.
 fn remember(
     table: &mut FactTable,
     view: &FactView,
     outcome: &CallOutcome<'_>,
     (clause, calls): (&Remember, &[&RunningCall]),
     is_stale: bool,
-) {
+) -> Option<bool> {
     let rows = match outcome.status {
         _ if !clause.trusts(outcome.reporter) => None,
-        Completion::Failure => return,
+        Completion::Failure => return None,
         Completion::Success => outcome.extraction.rows(clause),
         _ => None,
     };
+    let is_read = rows.is_some();
     let rows: Vec<_> = match rows {
         Some(rows) => rows.into_iter().map(|(key, value)| (key, Some(value).filter(|_| !is_stale))).collect(),
         None => {
@@ -120,12 +133,13 @@ fn remember(
     let decision = calls.first().map_or(outcome.template.decision, |call| call.decision);
     // If a row is missing, it may have been the first.
     let is_first_known = !table.is_incomplete && view.has_all_rows(&table.name);
+    let is_shared = view.has_keys(&table.name) && !clause.keeps_first;
     for (key, value) in rows {
         let mut row = FactRow { key, value, decision, until, ..outcome.template.clone() };
         // Another end user's call overlapped with this one, and may have changed the row.
         let others = table.rows.iter().skip(table.rows.partition_point(|known| known.key < row.key));
         let mut others = others.take_while(|other| other.key == row.key).filter(|other| other.end_user != row.end_user);
-        if view.has_keys(&table.name) && others.any(|other| other.updated() > decision && other.value != row.value) {
+        if is_shared && others.any(|other| other.updated() > decision && other.value != row.value) {
             row.value = None;
         }
         let place = table.rows.binary_search_by(|known| (&known.key, &known.end_user).cmp(&(&row.key, &row.end_user)));
@@ -146,22 +160,56 @@ fn remember(
             }
         }
     }
+    Some(is_read)
 }
 
-/// A result that names a row and gives it no value, because `when` excludes it or the value cannot be read, makes the row unknown.
-/// With `is_shared`, the call is a write, which also outdates what other end users know of the row.
-fn outdate(table: &mut FactTable, outcome: &CallOutcome<'_>, is_shared: bool) {
+/// What a result means for the rows that it names without giving them a value.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Omission {
+    /// They are unknown for its end user.
+    Unknown,
+    /// They are unknown for every end user, because the call is a write.
+    Overwritten,
+    /// They are absent, because `when` has excluded them from this look-up's result.
+    Excluded { decision: Seq },
+}
+
+fn outdate(table: &mut FactTable, outcome: &CallOutcome<'_>, omission: Omission) {
     let FactRow { entry, end_user, .. } = &outcome.template;
-    let is_earlier = |row: &FactRow| row.entry < *entry && (is_shared || row.end_user == *end_user);
-    if !table.rows.iter().any(is_earlier) {
+    let is_earlier =
+        |row: &FactRow| row.entry < *entry && (omission == Omission::Overwritten || row.end_user == *end_user);
+    if table.running.is_empty() && !table.rows.iter().any(is_earlier) {
         return;
     }
     let clauses = outcome.extraction.remembering(&table.name).filter(|clause| !clause.keeps_first);
     let keys: Option<Vec<BTreeSet<String>>> = clauses.map(|clause| outcome.extraction.keys(clause)).collect();
-    let is_named = |row: &FactRow| keys.as_ref().is_none_or(|all| all.iter().any(|keys| keys.contains(&row.key)));
+    let keys: Option<BTreeSet<String>> = keys.map(|all| all.into_iter().flatten().collect());
+    let is_named = |row: &FactRow| keys.as_ref().is_none_or(|keys| keys.contains(&row.key));
+    let excluded = match omission {
+        Omission::Excluded { decision } if keys.is_some() => Some(decision),
+        _ => None,
+    };
     for row in table.rows.iter_mut().filter(|row| is_earlier(row) && is_named(row)) {
+        row.is_excluded = excluded.is_some_and(|decision| row.is_excluded || row.updated() < decision);
         (row.value, row.changed, table.changed) = (None, *entry, *entry);
     }
+    let (Some(decision), Some(mut keys)) = (excluded, keys) else { return };
+    // A slower look-up must not add what this one has excluded.
+    for row in table.rows.iter().filter(|row| row.end_user == *end_user) {
+        keys.remove(&row.key);
+    }
+    keys.retain(|key| may_return(&table.running, key));
+    if keys.len() > EXCLUDED_ROWS_MAX {
+        table.forgotten = table.forgotten.max(*entry);
+    } else {
+        let row = |key| FactRow { key, decision, is_excluded: true, ..outcome.template.clone() };
+        table.rows.extend(keys.into_iter().map(row));
+        table.rows.sort_by(|a, b| (&a.key, &a.end_user).cmp(&(&b.key, &b.end_user)));
+    }
+}
+
+fn may_return(running: &[RunningCall], key: &str) -> bool {
+    running.iter().any(|call| call.key.as_deref().is_none_or(|own| own == key))
 }
 
 /// Keeps the record within its limit by removing the oldest rows of the largest table, so that a new look-up always has space.

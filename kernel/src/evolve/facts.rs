@@ -83,6 +83,7 @@ pub(super) fn ended(
             key: String::new(),
             end_user: view.end_user.clone(),
             value: None,
+            is_excluded: false,
             decision: entry,
             entry,
             changed: entry,

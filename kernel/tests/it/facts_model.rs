@@ -38,6 +38,11 @@ const OVERWRITES: [(&str, &str); 2] = [
         "remember: [{fact: order, key: result.id, value: result.status}, {fact: order, key: result.id,",
     ),
 ];
+/// The same rules with a fact that lists only pending orders.
+const EXCLUDES: [(&str, &str); 2] = [
+    ("key: result.id, value: result.status", r#"key: result.id, when: 'result.status == "pending"'"#),
+    (r#"facts.order[args.id] == "pending""#, "args.id in facts.order"),
+];
 const AMOUNT: u64 = 40;
 
 struct OpenCall {
@@ -117,8 +122,9 @@ fn play(source: &str, seed: u64) -> (World, Shop, bool) {
 fn no_history_cancels_or_refunds_twice_or_overspends() {
     let seeds = std::env::var("ASSENT_SEEDS").map_or(12, |seeds| seeds.parse().unwrap());
     let (mut cancelled, mut refunded) = (0, 0);
-    let overwriting = OVERWRITES.iter().rev().fold(SHOP.to_owned(), |source, (old, new)| source.replace(old, new));
-    for (seed, source) in (1..=seeds).flat_map(|seed| [(seed, SHOP), (seed, &overwriting)]) {
+    let [overwriting, excluding] = [OVERWRITES, EXCLUDES]
+        .map(|changes| changes.iter().rev().fold(SHOP.to_owned(), |source, (old, new)| source.replace(old, new)));
+    for (seed, source) in (1..=seeds).flat_map(|seed| [(seed, SHOP), (seed, &overwriting), (seed, &excluding)]) {
         let (world, shop, has_erased) = play(source, seed);
         assert_eq!(shop.violations, [""; 0], "seed {seed} of {source}");
         (cancelled, refunded) = (cancelled + shop.cancelled.len(), refunded + shop.refunded.len());

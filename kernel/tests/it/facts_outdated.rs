@@ -4,7 +4,7 @@ use assent_kernel::command::Completion::Success;
 use assent_kernel::event::OUTPUT_ROLE;
 use assent_kernel::reason::ReasonCode::FactMissing;
 use assent_kernel::state::StateKey;
-use assent_kernel::verdict::Verdict::{Allow, Deny};
+use assent_kernel::verdict::Verdict::{self, Allow, Deny};
 
 use crate::call_lifecycle::{for_user, replays, world_at};
 use crate::facts::{DESK, PENDING, cancel, desk, look_up, pay, refund};
@@ -15,9 +15,52 @@ use crate::support::erasure::erase_all;
 
 const CANCELLED: &str = r#"{"id":"A1","status":"cancelled"}"#;
 
+/// The desk with a rule that allows a call if it states the number of payees.
+fn counting() -> World {
+    world_at(13, &DESK.replace("args.id == facts.customer", "args.id == size(facts.payee)"))
+}
+
+fn payees(world: &mut World, count: u32) -> Verdict {
+    verdict(world, call("close_account", &format!(r#"{{"id":{count}}}"#)))
+}
+
 #[test]
-fn a_result_that_when_excludes_outdates_the_row_that_it_names() {
-    let mut world = desk();
+fn a_slow_look_up_does_not_add_what_a_later_one_has_excluded() {
+    for (slow_result, count) in [("DE01", None), ("DE02", Some(1))] {
+        let mut world = counting();
+        let slow = start(&mut world, call("list_payees", "{}"));
+        perform(&mut world, call("list_payees", r#"{"page":2}"#), r#"[{"iban":"DE01","trusted":false}]"#);
+        slow.finish(&mut world, Success, &format!(r#"[{{"iban":"{slow_result}","trusted":true}}]"#));
+        assert_ne!(verdict(&mut world, pay("DE01")), Allow);
+        assert_eq!([0, 1].into_iter().find(|count| payees(&mut world, *count) == Allow), count);
+        replays(&world);
+    }
+}
+
+#[test]
+fn no_look_up_removes_the_row_of_a_write() {
+    let clause = "remember: [{fact: refunded, key: result.id, when: has(result.refund)}, {fact: order,";
+    let mut world = world_at(13, &DESK.replace("remember: [{fact: order,", clause));
+    perform(&mut world, refund(5), "{}");
+    look_up(&mut world, PENDING);
+    assert_eq!(verdict(&mut world, refund(6)), Deny);
+}
+
+#[test]
+fn a_write_that_when_excludes_withdraws_the_row_from_every_end_user() {
+    let write = "  - {name: close_account, remember: [{fact: payee, key: args.iban, when: args.trusted}]}";
+    let source = DESK.replace("  - close_account", write).replace("args.id == facts.customer", "true");
+    let mut world = world_at(13, &source);
+    perform(&mut world, for_user("bob", call("list_payees", "{}")), r#"[{"iban":"DE01","trusted":true}]"#);
+    let write = start(&mut world, for_user("ann", call("close_account", r#"{"iban":"DE01","trusted":false}"#)));
+    assert_ne!(verdict(&mut world, for_user("bob", pay("DE01"))), Allow);
+    write.finish(&mut world, Success, "{}");
+    assert_ne!(verdict(&mut world, for_user("bob", pay("DE01"))), Allow);
+}
+
+#[test]
+fn a_result_that_when_excludes_removes_the_row_that_it_names() {
+    let mut world = counting();
     let list = |world: &mut World, result: &str| perform(world, call("list_payees", "{}"), result);
     list(
         &mut world,
@@ -28,6 +71,7 @@ fn a_result_that_when_excludes_outdates_the_row_that_it_names() {
         r#"[{"iban":"DE01","trusted":false},{"iban":"DE02","trusted":true},{"iban":"DE02","trusted":false}]"#,
     );
     assert_eq!(["DE01", "DE02", "DE03"].map(|to| verdict(&mut world, pay(to)) == Allow), [false, true, true]);
+    assert_eq!(payees(&mut world, 2), Allow, "the excluded row is absent, and not unknown");
     list(&mut world, r#"[{"iban":"DE01","trusted":true}]"#);
     assert_eq!(verdict(&mut world, pay("DE01")), Allow);
     replays(&world);

@@ -62,6 +62,8 @@ record! {
         pub(crate) end_user: String as Text<END_USER_BYTES_MAX>,
         /// `None` if the call's result is unknown.
         pub(crate) value: Option<FactValue>,
+        /// Whether a result has excluded the key. The row has no value, and stays only while a running call may return the key.
+        pub(crate) is_excluded: bool,
         /// The call's decision.
         pub(crate) decision: Seq,
         /// The call's outcome.
