@@ -1,4 +1,4 @@
-//! Why a call got its verdict, in lines a person can read. Shows names and ids, and Rego's result, which may quote arguments.
+//! Why a call got its verdict, in lines a person can read. Shows names, ids and types, and Rego's result, which may quote arguments.
 
 use super::call::{Call, at};
 use super::compiled::CompiledBundle;

@@ -1,12 +1,15 @@
 //! What loads but probably does not mean what it says.
 
-use super::cel::Cel;
+use std::collections::BTreeMap;
+
+use super::cel::{Cel, Rows};
 use super::compiled::CompiledBundle;
 use super::condition::Condition;
 use super::contract::Test;
 use super::error::{Diagnostics, LintKind, Position};
 use super::obligation::Obligation;
 use super::orchestration;
+use super::remember::Remembered;
 use super::rules::Rule;
 use super::select::Selector;
 use super::tool::Tool;
@@ -28,6 +31,7 @@ pub(super) fn lint(bundle: &CompiledBundle, d: &mut Diagnostics) {
         redactions(&rule.id, &rule.obligations, rule.at, d);
     }
     unreachable(bundle, d);
+    fact_members(bundle, d);
     super::lint_limits::lint(bundle, d);
 }
 
@@ -40,7 +44,7 @@ fn capabilities(bundle: &CompiledBundle, tools: &[&Tool], d: &mut Diagnostics) {
         }
         for argument in capability.constraints().arguments() {
             if let Some(tool) = covered.iter().find(|tool| tool.requires(argument).is_none()) {
-                let message = format!("`{}` declares no `{argument}`, so this constraint never covers it", tool.name);
+                let message = undeclared(tool, argument, "this constraint never covers it");
                 d.lint(capability.at(), LintKind::ConstraintWithoutArgument, message);
             }
         }
@@ -59,7 +63,7 @@ fn contracts(bundle: &CompiledBundle, tools: &[&Tool], d: &mut Diagnostics) {
             for predicate in &contract.predicates {
                 let Some(selector) = predicate.selector() else { continue };
                 if tool.requires(selector.argument()).is_none() {
-                    let message = format!("`{}` declares no `{selector}`, so it always fails", tool.name);
+                    let message = undeclared(tool, selector.argument(), "this predicate always fails");
                     d.lint(predicate.at, LintKind::UndeclaredArgument, message);
                 }
                 if let Test::On(_, condition) = &predicate.test {
@@ -93,7 +97,7 @@ fn rule_arguments(rule: &Rule, tools: &[&Tool], d: &mut Diagnostics) {
                 d.lint(parameter.at, LintKind::DenyOnAbsentArgument, message);
             }
         } else if let Some(tool) = concerned.iter().find(|tool| tool.requires(argument).is_none()) {
-            let message = format!("`{}` declares no `{argument}`, so `{}` never matches it", tool.name, rule.id);
+            let message = undeclared(tool, argument, &format!("`{}` never matches it", rule.id));
             d.lint(parameter.at, LintKind::UndeclaredArgument, message);
         }
     }
@@ -130,16 +134,45 @@ fn redactions(id: &str, obligations: &[Obligation], at: Position, d: &mut Diagno
     }
 }
 
+/// Under an open schema a call may still have the argument, so `effect` is not certain. The name is probably misspelt all the same.
+fn undeclared(tool: &Tool, argument: &str, effect: &str) -> String {
+    let name = &tool.name;
+    if tool.accepts_undeclared() {
+        format!("the schema of `{name}` does not list `{argument}`; check the spelling, or add it to `properties`")
+    } else {
+        format!("`{name}` declares no `{argument}`, so {effect}")
+    }
+}
+
 /// A condition that reads an argument which a tool does not have fails, and denies every call of it.
 fn condition_arguments(rule: &Rule, concerned: &[&&Tool], d: &mut Diagnostics) {
     for argument in rule.condition.iter().flat_map(Cel::arguments) {
         if let Some(tool) = concerned.iter().find(|tool| tool.requires(argument).is_none()) {
-            let (name, id) = (&tool.name, &rule.id);
-            let message = format!(
-                "`{name}` declares no `{argument}`, so the condition of `{id}` fails and denies every call; test has(args.{argument}) first"
-            );
-            d.lint(rule.at, LintKind::UndeclaredArgument, message);
+            let effect =
+                format!("the condition of `{}` fails and denies the call; test has(args.{argument}) first", rule.id);
+            d.lint(rule.at, LintKind::UndeclaredArgument, undeclared(tool, argument, &effect));
         }
+    }
+}
+
+/// Checks what rules and budgets read of the facts whose rows have known members.
+fn fact_members(bundle: &CompiledBundle, d: &mut Diagnostics) {
+    let clauses = || bundle.tools().flat_map(|tool| &tool.facts.remember);
+    let mut facts: BTreeMap<&str, Rows<'_>> = BTreeMap::new();
+    for clause in clauses() {
+        let rows = facts.entry(&clause.fact).or_default();
+        rows.has_keys = clause.key.is_some();
+        if let Remembered::Members(members) = &clause.value {
+            rows.members.extend(members.iter().map(|(name, _)| name.as_str()));
+        }
+    }
+    for clause in clauses().filter(|clause| matches!(clause.value, Remembered::Value(_))) {
+        facts.remove(&*clause.fact);
+    }
+    let of_rules = bundle.rules.iter().filter_map(|rule| Some((rule.condition.as_ref()?, rule.at)));
+    let of_budgets = bundle.budgets.iter().flat_map(|budget| budget.expressions().map(|cel| (cel, budget.at())));
+    for (expression, at) in of_rules.chain(of_budgets) {
+        expression.lint_rows(&facts, at, d);
     }
 }
 

@@ -42,6 +42,8 @@ pub(crate) struct Remember {
     pub(super) each: Option<Cel>,
     pub(super) when: Option<Cel>,
     pub(super) key: Option<Cel>,
+    /// Also true if `key` does not compile, so that this causes no further errors.
+    has_key: bool,
     pub(super) value: Remembered,
     pub(crate) keeps_first: bool,
     /// In microseconds.
@@ -133,9 +135,11 @@ impl Remember {
         let each = fields.get("each").and_then(|node| expression(node, "each", Reading::Result, Type::List, d));
         let when = fields.get("when").and_then(|node| expression(node, "when", reading, Type::Bool, d));
         let key = fields.get("key").and_then(|node| expression(node, "key", reading, Type::Any, d));
-        if fields.get("each").is_some() && fields.get("key").is_none() {
+        let has_key = fields.get("key").is_some();
+        if fields.get("each").is_some() && !has_key {
             fields.missing("key", d);
         }
+        // A clause with an error still defines its fact, or each rule that reads the fact would be an error too.
         let value = match fields.get("value") {
             None => Remembered::Presence,
             Some(Node { at, kind: NodeKind::Map(members) }) => {
@@ -146,19 +150,33 @@ impl Remember {
                         format!("`value` may have at most {FACT_MEMBERS_MAX} members"),
                     );
                 }
-                let read = members
-                    .iter()
-                    .map(|(name, node)| Some((name.text.clone(), expression(node, "value", reading, Type::Any, d)?)));
-                Remembered::Members(read.collect::<Option<_>>()?)
+                let read = members.iter().filter_map(|(name, node)| {
+                    Some((name.text.clone(), expression(node, "value", reading, Type::Any, d)?))
+                });
+                Remembered::Members(read.collect())
             }
-            Some(node) => Remembered::Value(expression(node, "value", reading, Type::Any, d)?),
+            Some(node) => {
+                expression(node, "value", reading, Type::Any, d).map_or(Remembered::Presence, Remembered::Value)
+            }
         };
         let keep = fields.get("keep").and_then(|node| one_of(node, "keep", &["latest", "first"], d));
         let max_age =
             fields.get("max_age").and_then(|node| read_duration(node, "max_age", 1_000_000..=FACT_LIFE_MICROS, d));
         let reporters = fields.get("reported_by").map(|node| read_patterns(node, "a credential", d));
         let (keeps_first, written) = (keep == Some("first"), super::diff::bytes(node, false));
-        Some(Remember { at: node.at, fact: fact?, each, when, key, value, keeps_first, max_age, reporters, written })
+        Some(Remember {
+            at: node.at,
+            fact: fact?,
+            each,
+            when,
+            key,
+            has_key,
+            value,
+            keeps_first,
+            max_age,
+            reporters,
+            written,
+        })
     }
 }
 
@@ -230,13 +248,13 @@ impl BundleFacts {
         {
             let new = Definition {
                 digest: Hash::default(),
-                has_keys: clause.key.is_some(),
+                has_keys: clause.has_key,
                 has_values: false,
                 has_writes: false,
                 sources: Vec::new(),
             };
             let table = facts.tables.entry(clause.fact.clone()).or_insert(new);
-            if table.has_keys != clause.key.is_some() {
+            if table.has_keys != clause.has_key {
                 let message = format!("`{}` is remembered both with and without a key", clause.fact);
                 d.error(clause.at, BundleErrorKind::InvalidValue, message);
             }

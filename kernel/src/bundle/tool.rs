@@ -172,6 +172,11 @@ impl Tool {
         }
     }
 
+    /// Whether a call may have arguments that the tool does not declare.
+    pub(super) fn accepts_undeclared(&self) -> bool {
+        matches!(&self.accepts, Accepts::Schema(schema) if schema.is_open())
+    }
+
     /// Whether an argument can be of one of these types, as far as its declaration says.
     pub(super) fn may_be(&self, argument: &str, types: &[&str]) -> bool {
         let declared = match &self.accepts {

@@ -277,7 +277,7 @@ fn mistakes_in_facts_do_not_compile() {
         ("forget: [{fact: order,", "forget: [{fact: orders,", "no tool remembers the fact `orders`"),
         ("{fact: refunded, key: args.id}", "{fact: order}", "both with and without a key"),
         ("forget: [{fact: order, key: args.id}]", "forget: [{fact: order, key: result.id}]", "unknown name `result`"),
-        ("key: result.id", "key: subject", "a tool's expression cannot read this"),
+        ("key: result.id", "key: subject", "`subject` is not available in `remember`"),
         ("max_age: 10m", "max_age: 10", "must be a duration"),
         (", key: item.iban", "", "needs the key `key`"),
     ] {

@@ -52,6 +52,7 @@ mod decision_entries;
 mod delegated_rules;
 mod denied_detail;
 mod determinism;
+mod diagnostics;
 mod disabled_agents;
 mod disjoint_fields;
 mod end_of_time;

@@ -1,5 +1,7 @@
 //! Types of a condition, as far as they are known before a call: what can never fit is refused when the bundle is read.
 
+use std::borrow::Cow;
+
 use super::functions::Function;
 use super::{Arithmetic, Compare, Expr, Fault, Kind, Name, Quantifier, Reading};
 
@@ -201,11 +203,9 @@ fn check_compare(expr: &Expr, compare: Compare, left: Type, right: Type) -> Resu
     let comparable = equality || (ordered(left) && ordered(right));
     if !fits || !comparable {
         let message = format!("{} and {} cannot be compared with this operator", left.name(), right.name());
-        return Err(Fault::new(
-            expr.at,
-            message,
-            "compare values of the same type; only numbers and strings are ordered",
-        ));
+        let clock = expr.parts().into_iter().find_map(Expr::clock_field).map(|field| field.describe().into());
+        let hint = Cow::Borrowed("compare values of the same type; only numbers and strings are ordered");
+        return Err(Fault::new(expr.at, message, clock.unwrap_or(hint)));
     }
     Ok(())
 }

@@ -25,7 +25,7 @@ pub(super) struct Evaluation<'a> {
     /// `identity.claims`, built on first use.
     claims: &'a OnceCell<Object>,
     /// `None` for a result that is not known.
-    bound: Vec<Option<Val<'a>>>,
+    pub(super) bound: Vec<Option<Val<'a>>>,
     /// The missing facts that have led to the current result.
     pub(super) gaps: Vec<Gap<'a>>,
 }

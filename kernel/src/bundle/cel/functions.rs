@@ -1,5 +1,6 @@
 //! The functions that kernel version 13 adds to conditions: time, lists, types and the user's words.
 
+use core::ops::RangeInclusive;
 use std::borrow::Cow;
 
 use super::eval::{Evaluated, Evaluation, ODD};
@@ -16,7 +17,7 @@ pub(super) enum Function {
     Timestamp(Zone),
     Duration,
     /// A part of the wall-clock time in a zone.
-    Clock(ClockField, Zone),
+    Clock(&'static ClockField, Zone),
     Sum,
     Split,
     Type,
@@ -24,18 +25,48 @@ pub(super) enum Function {
     Text,
 }
 
-/// Reads one part of a wall-clock time.
-type ClockField = fn(&tz::UtcDateTime) -> i64;
+/// One part of a wall-clock time.
+#[derive(Debug)]
+pub(super) struct ClockField {
+    name: &'static str,
+    read: fn(&tz::UtcDateTime) -> i64,
+    /// The values that it makes sense to compare it with.
+    pub(super) range: RangeInclusive<i64>,
+    /// The same in words.
+    values: &'static str,
+}
 
 /// CEL's accessors. As there, months and weekdays count from 0, and the week starts on Sunday.
-const CLOCK_FIELDS: [(&str, ClockField); 6] = [
-    ("getFullYear", |time| time.year().into()),
-    ("getMonth", |time| i64::from(time.month()) - 1),
-    ("getDate", |time| time.month_day().into()),
-    ("getDayOfWeek", |time| time.week_day().into()),
-    ("getHours", |time| time.hour().into()),
-    ("getMinutes", |time| time.minute().into()),
+static CLOCK_FIELDS: [ClockField; 6] = [
+    ClockField { name: "getFullYear", read: |time| time.year().into(), range: 1000..=9999, values: "with four digits" },
+    ClockField {
+        name: "getMonth",
+        read: |time| i64::from(time.month()) - 1,
+        range: 0..=11,
+        values: "from 0 (January) to 11 (December)",
+    },
+    ClockField { name: "getDate", read: |time| time.month_day().into(), range: 1..=31, values: "from 1 to 31" },
+    ClockField {
+        name: "getDayOfWeek",
+        read: |time| time.week_day().into(),
+        range: 0..=6,
+        values: "from 0 (Sunday) to 6 (Saturday)",
+    },
+    ClockField { name: "getHours", read: |time| time.hour().into(), range: 0..=23, values: "from 0 to 23" },
+    ClockField { name: "getMinutes", read: |time| time.minute().into(), range: 0..=59, values: "from 0 to 59" },
 ];
+
+impl Expr {
+    pub(super) const fn clock_field(&self) -> Option<&'static ClockField> {
+        if let Kind::Call(Function::Clock(field, _), _) = &self.kind { Some(*field) } else { None }
+    }
+}
+
+impl ClockField {
+    pub(super) fn describe(&self) -> String {
+        format!("`{}` returns a whole number {}", self.name, self.values)
+    }
+}
 
 impl Function {
     /// The names that are written as `name(x)`.
@@ -43,13 +74,13 @@ impl Function {
 
     /// Whether `x.name(…)` is one of these functions.
     pub(super) fn is_method(name: &str) -> bool {
-        matches!(name, "sum" | "split") || CLOCK_FIELDS.iter().any(|(known, _)| *known == name)
+        matches!(name, "sum" | "split") || CLOCK_FIELDS.iter().any(|field| field.name == name)
     }
 
     /// The call of a function. Zones and literal times are checked now, so that a typo denies no call.
     pub(super) fn call(at: usize, name: &str, mut arguments: Vec<Expr>, d: &mut Diagnostics) -> Result<Kind, Fault> {
         d.needs_version(13);
-        let field = CLOCK_FIELDS.iter().find(|(known, _)| *known == name).map(|(_, field)| *field);
+        let field = CLOCK_FIELDS.iter().find(|field| field.name == name);
         let takes_zone = field.is_some() || name == "timestamp";
         let zone = match arguments.len() {
             2 if takes_zone => arguments.pop().map(|zone| read_zone(&zone, d)).transpose()?,
@@ -109,7 +140,7 @@ impl<'a> Evaluation<'a> {
             Function::Duration => whole(calendar::duration(&self.text(first)?)),
             Function::Clock(field, zone) => {
                 let clock = self.number(first)?.whole().and_then(|micros| zone.wall_clock(micros));
-                whole(clock.as_ref().map(field))
+                whole(clock.as_ref().map(field.read))
             }
             Function::Sum => {
                 let list = self.value(first)?;

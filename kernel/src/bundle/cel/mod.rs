@@ -7,8 +7,10 @@
 mod check;
 mod eval;
 mod facts;
+mod failure;
 mod functions;
 mod lex;
+mod lint;
 mod parse;
 mod spellings;
 mod values;
@@ -21,7 +23,7 @@ use super::call::Call;
 use super::error::{BundleErrorKind, Diagnostics};
 use super::facts::Situation;
 use super::fields::text;
-use super::pattern::{Pattern, Patterns, lint_boundaries};
+use super::pattern::{Pattern, Patterns};
 use super::source::Node;
 use super::work::Work;
 use crate::reason::ReasonCode;
@@ -30,6 +32,7 @@ use crate::value::{Number, Object, Value};
 pub(super) use check::Type;
 use eval::Evaluation;
 use functions::Function;
+pub(super) use lint::Rows;
 
 /// Most bytes of one condition.
 const CONDITION_BYTES_MAX: usize = 4_096;
@@ -151,7 +154,7 @@ enum Quantifier {
 #[derive(Debug, Clone)]
 struct Expr {
     at: usize,
-    /// Where it starts and ends, if it is the whole condition or an operand of `&&`.
+    /// Where it starts, and where the next token does.
     span: (usize, usize),
     kind: Kind,
 }
@@ -194,6 +197,11 @@ struct Fault {
 }
 
 impl Expr {
+    /// The text of a string literal.
+    fn literal(&self) -> Option<&str> {
+        if let Kind::Text(text) = &self.kind { Some(text) } else { None }
+    }
+
     /// The expressions that it is made of.
     fn parts(&self) -> Vec<&Expr> {
         match &self.kind {
@@ -248,14 +256,9 @@ impl Cel {
         };
         match parsed {
             Ok(root) => {
-                let mut open = vec![&root];
-                while let Some(expr) = open.pop() {
-                    if let Kind::Matches(_, pattern) = &expr.kind {
-                        lint_boundaries(pattern.as_str(), node.at, d);
-                    }
-                    open.extend(expr.parts());
-                }
-                Some(Cel { root, source: source.into(), reading })
+                let cel = Cel { root, source: source.into(), reading };
+                cel.lint_literals(node, d);
+                Some(cel)
             }
             Err(fault) => {
                 let at = node.position_within(fault.at);
@@ -273,6 +276,7 @@ impl Cel {
             let is_args = |on: &Expr| matches!(on.kind, Kind::Name(Name::Args));
             match &expr.kind {
                 Kind::Has(on, name) if is_args(on) => asked.extend([&**name]),
+                Kind::In(item, on) if is_args(on) => asked.extend(item.literal()),
                 Kind::Member(on, name) if is_args(on) => read.extend([&**name]),
                 _ => {}
             }
@@ -330,6 +334,12 @@ impl Cel {
         names.collect()
     }
 
+    /// The source of one of its nodes, on one line and in backticks.
+    fn quote(&self, expr: &Expr) -> String {
+        let text: String = self.source.chars().take(expr.span.1).skip(expr.span.0).collect();
+        format!("`{}`", text.split_whitespace().collect::<Vec<_>>().join(" "))
+    }
+
     fn reads(&self, names: &[Name]) -> bool {
         self.nodes().any(|expr| matches!(&expr.kind, Kind::Name(name) if names.contains(name)))
     }
@@ -380,28 +390,5 @@ impl Cel {
     pub(super) fn value(&self, operands: Operands<'_>, work: &Work) -> Result<Value, ReasonCode> {
         let claims = OnceCell::new();
         Evaluation::of_tool(operands, self.reading, work, &claims).owned(&self.root)
-    }
-
-    /// The first operand of the condition's `&&` that is not true, and why; `None` if the condition holds.
-    pub(super) fn failing_part(&self, call: &Call<'_>, situation: &Situation<'_>, work: &Work) -> Option<String> {
-        let claims = OnceCell::new();
-        let mut evaluation = Evaluation::of_call(call, situation, work, &claims);
-        let mut open = vec![&self.root];
-        while let Some(part) = open.pop() {
-            if let Kind::And(a, b) = &part.kind {
-                open.extend([&**b, &**a]);
-                continue;
-            }
-            let why = match evaluation.boolean(part) {
-                Ok(true) => continue,
-                Ok(false) => "is false",
-                Err(ReasonCode::FactMissing) => "needs a fact that is not known",
-                Err(ReasonCode::PolicyBudget) => "takes too many steps",
-                Err(_) => "fails: a member is missing, or a value has the wrong type or format",
-            };
-            let text: String = self.source.chars().take(part.span.1).skip(part.span.0).collect();
-            return Some(format!("`{}` {why}", text.split_whitespace().collect::<Vec<_>>().join(" ")));
-        }
-        None
     }
 }

@@ -76,20 +76,15 @@ impl Parser<'_> {
         if self.nodes > NODES_MAX {
             return Err(Fault::new(at, format!("a condition may have at most {NODES_MAX} terms"), "split the rule"));
         }
-        let is_of_call = match &kind {
-            Kind::Name(name) => !matches!(name, Name::Args | Name::Bound(_)),
-            kind => matches!(kind, Kind::Fact(_) | Kind::Call(Function::Said, _)),
-        };
-        if is_of_call && self.reading != Reading::Call {
-            return Err(Fault::new(at, "a tool's expression cannot read this", self.known_names()));
-        }
         if matches!(
             kind,
             Kind::Fact(_) | Kind::Name(Name::EndUser) | Kind::Quantified(Quantifier::Map | Quantifier::Filter, ..)
         ) {
             self.d.needs_version(13);
         }
-        Ok(Expr { at, span: (at, self.at()), kind })
+        let mut expr = Expr { at, span: (at, self.at()), kind };
+        expr.span.0 = expr.parts().first().map_or(at, |first| first.span.0.min(at));
+        Ok(expr)
     }
 
     /// What to write instead of an unknown name.
@@ -102,11 +97,24 @@ impl Parser<'_> {
         format!("use one of {}", names.join(", "))
     }
 
-    /// An operand of `&&`, with its place.
-    fn operand(&mut self) -> Result<Expr, Fault> {
-        let start = self.at();
-        let operand = self.relation()?;
-        Ok(Expr { span: (start, self.at()), ..operand })
+    /// Refuses a name of the call's surroundings in a tool's expression, which is evaluated without them.
+    fn check_available(&self, at: usize, name: &str) -> Result<(), Fault> {
+        let is_of_call = match name {
+            "args" => false,
+            "said" => *self.peek() == Token::Sign("("),
+            "run" | "context" => true,
+            _ if self.bound.iter().any(|bound| bound == name) => false,
+            _ => name == "facts" || NAMES.iter().any(|(known, ..)| *known == name),
+        };
+        if is_of_call && self.reading != Reading::Call {
+            let message = format!("`{name}` is not available in `remember`, `forget` or `usage`");
+            return Err(Fault::new(
+                at,
+                message,
+                format!("{}; a rule's condition can use `{name}`", self.known_names()),
+            ));
+        }
+        Ok(())
     }
 
     /// The arguments of a function, up to its closing parenthesis.
@@ -147,18 +155,16 @@ impl Parser<'_> {
         let mut left = self.and()?;
         while self.take("||") {
             let right = self.and()?;
-            let span = (left.span.0, right.span.1);
-            left = Expr { span, ..self.node(left.at, Kind::Or(Box::new(left), Box::new(right)))? };
+            left = self.node(left.at, Kind::Or(Box::new(left), Box::new(right)))?;
         }
         Ok(left)
     }
 
     fn and(&mut self) -> Result<Expr, Fault> {
-        let mut left = self.operand()?;
+        let mut left = self.relation()?;
         while self.take("&&") {
-            let right = self.operand()?;
-            let span = (left.span.0, right.span.1);
-            left = Expr { span, ..self.node(left.at, Kind::And(Box::new(left), Box::new(right)))? };
+            let right = self.relation()?;
+            left = self.node(left.at, Kind::And(Box::new(left), Box::new(right)))?;
         }
         Ok(left)
     }
@@ -337,7 +343,7 @@ impl Parser<'_> {
                 self.next += 1;
                 let inner = self.expression()?;
                 self.expect(")")?;
-                Ok(inner)
+                Ok(Expr { span: (at, self.at()), ..inner })
             }
             Token::Sign("[") => {
                 self.next += 1;
@@ -353,6 +359,7 @@ impl Parser<'_> {
             }
             Token::Name(name) => {
                 self.next += 1;
+                self.check_available(at, &name)?;
                 self.named(at, &name)
             }
             Token::Sign(_) | Token::End => Err(self.unexpected("a value")),

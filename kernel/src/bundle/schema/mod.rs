@@ -126,7 +126,12 @@ impl Schema {
     pub(super) fn requires(&self, argument: &str) -> Option<bool> {
         let mut found = ArgumentDeclaration::default();
         self.find(&self.root, argument, &mut found, DEPTH_MAX);
-        (found.declared || !found.lists).then_some(found.required)
+        (found.declared || found.required || !found.lists).then_some(found.required)
+    }
+
+    /// Whether its root accepts arguments that it does not name.
+    pub(super) const fn is_open(&self) -> bool {
+        self.root.is_open
     }
 
     /// The types of an argument as far as it is declared at the root; nothing when it may be of any.
