@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use super::error::{Diagnostics, Position};
+use super::error::{BundleErrorKind, Diagnostics, Position};
 use super::fields::one_of;
 use super::source::{Key, Node, NodeKind};
 
@@ -14,7 +14,11 @@ const ACTION: &str = "call";
 /// The source in the full form. What is added has the position of the item that it belongs to.
 pub(super) fn expand<'n>(root: &'n Node, d: &mut Diagnostics) -> Cow<'n, Node> {
     let form = root.member("form").inspect(|_| d.needs_version(13));
-    if form.and_then(|node| one_of(node, "form", &["short", "full"], d)) != Some("short") {
+    if form.is_none() && looks_short(root) {
+        // Reading on in the short form reports the other mistakes, instead of every key that this form omits.
+        let message = "this bundle omits keys that only the short form may omit";
+        d.error_hint(root.at, BundleErrorKind::MissingKey, message, "add `form: short` as the first line");
+    } else if form.and_then(|node| one_of(node, "form", &["short", "full"], d)) != Some("short") {
         return Cow::Borrowed(root);
     }
     let mut root = root.clone();
@@ -34,6 +38,19 @@ pub(super) fn expand<'n>(root: &'n Node, d: &mut Diagnostics) -> Cow<'n, Node> {
     }
     grant(&mut root, &classes);
     Cow::Owned(root)
+}
+
+/// Whether a bundle is written in the short form throughout. Each sign is an error in the full form, so no valid bundle has one.
+fn looks_short(root: &Node) -> bool {
+    let [tools, rules] = ["tools", "rules"].map(|name| match root.member(name) {
+        Some(Node { kind: NodeKind::List(items), .. }) => items.as_slice(),
+        _ => &[],
+    });
+    let any_has = |items: &[Node], key: &str| items.iter().any(|item| item.member(key).is_some());
+    let omits = !any_has(tools, "class")
+        || (root.member("name").is_none() && root.member("version").is_none())
+        || (any_has(rules, "tool") && !any_has(rules, "match"));
+    tools.iter().any(|tool| text(tool).is_some()) || (!tools.is_empty() && !rules.is_empty() && omits)
 }
 
 fn expand_tool(tool: &mut Node) {

@@ -132,6 +132,21 @@ fn lint_claims_that_a_condition_fails_only_if_the_tool_rejects_the_argument() {
 }
 
 #[test]
+fn a_short_bundle_without_its_form_gets_one_error() {
+    for source in [
+        "tools: [t]",
+        "name: n\ntools: [{name: t}]\nrules: [{decision: allow}]",
+        "tools: [{name: t, class: c}]\nrules: [{decision: allow}]",
+        "name: n\nversion: 1\ntools: [{name: t, class: c, action: a}]\nrules: [{tool: t, decision: allow}]",
+    ] {
+        assert_one(&errors(source), "add `form: short`");
+    }
+    let full = "name: n\nversion: 1\ntools: [{name: t, class: c, action: a}, {name: u, action: a}]\nrules: [{id: r, match: {}, decision: allow}]";
+    assert_one(&errors(full), "needs the key `class`");
+    assert!(!errors("form: full\ntools: [t]").concat().contains("form: short"));
+}
+
+#[test]
 fn a_name_that_a_clause_cannot_read_gets_one_error() {
     for (name, expression) in [
         ("end_user", "result.owner == end_user"),
