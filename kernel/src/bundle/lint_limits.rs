@@ -1,5 +1,7 @@
 //! Lints of budgets that limit nothing, and of keys and facts that a caller can choose.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use super::budgets::Budget;
 use super::call::at;
 use super::cel::Cel;
@@ -8,6 +10,16 @@ use super::error::{Diagnostics, LintKind};
 use super::tool::Tool;
 use crate::charge::{Scope, Unit};
 use crate::verdict::Verdict;
+
+/// Verbs in the name of a tool that stores what its caller gives it.
+const WRITE_VERBS: [&str; 18] = [
+    "add", "append", "change", "create", "edit", "import", "insert", "invite", "modify", "put", "register", "rename",
+    "save", "set", "store", "update", "upsert", "write",
+];
+/// Verbs after which one of those is a noun, as in `get_store`.
+const READ_VERBS: [&str; 8] = ["check", "fetch", "find", "get", "list", "read", "search", "show"];
+/// Words in a tool's name that do not say what it is about.
+const FILLERS: [&str; 6] = ["all", "and", "for", "from", "new", "with"];
 
 pub(super) fn lint(bundle: &CompiledBundle, d: &mut Diagnostics) {
     for budget in &bundle.budgets {
@@ -71,14 +83,26 @@ fn writable_facts(bundle: &CompiledBundle, d: &mut Diagnostics) {
         .tools()
         .filter(|tool| tool.category().is_some_and(|category| category.ends_with("_write")) && is_open(tool))
         .collect();
-    let allowing =
-        bundle.rules.iter().filter(|rule| rule.verdict == Verdict::Allow).filter_map(|rule| rule.condition.as_ref());
-    let trusted: std::collections::BTreeSet<&str> = allowing.flat_map(Cel::facts).collect();
+    // The short form rarely has categories or classes, which leaves the names: `add_contact` writes what `list_contacts` returns.
+    let by_noun: BTreeMap<(&str, String), &Tool> = bundle
+        .tools()
+        .filter(|tool| tool.category() != Some("read") && is_open(tool))
+        .flat_map(|tool| written_nouns(&tool.name).into_iter().map(move |noun| ((tool.class(), noun), tool)))
+        .collect();
+    let read_by = |is_wanted: fn(Verdict) -> bool| -> BTreeSet<&str> {
+        let rules = bundle.rules.iter().filter(|rule| is_wanted(rule.verdict));
+        rules.filter_map(|rule| rule.condition.as_ref()).flat_map(Cel::facts).collect()
+    };
+    let (trusted, read) = (read_by(|verdict| verdict == Verdict::Allow), read_by(|_| true));
     for tool in bundle.tools() {
-        for clause in tool.facts.remember.iter().filter(|clause| trusted.contains(&*clause.fact)) {
-            let (name, fact) = (&tool.name, &clause.fact);
-            let echoes = clause.expressions().any(Cel::reads_arguments) && !clause.expressions().any(Cel::reads_result);
-            let message = match writers.iter().find(|writer| writer.class == tool.class && writer.name != tool.name) {
+        for clause in tool.facts.remember.iter().filter(|clause| read.contains(&*clause.fact)) {
+            let (name, fact, is_trusted) = (&tool.name, &clause.fact, trusted.contains(&*clause.fact));
+            let reads_result = clause.expressions().any(Cel::reads_result);
+            let echoes = is_trusted && !reads_result && clause.expressions().any(Cel::reads_arguments);
+            let of_class = writers.iter().filter(|writer| is_trusted && writer.class == tool.class);
+            let nouns = [name, fact].into_iter().filter(|_| reads_result).flat_map(|name| words(name));
+            let of_noun = nouns.filter_map(|word| by_noun.get(&(tool.class(), stem(&word))));
+            let message = match of_noun.chain(of_class).find(|writer| writer.name != tool.name) {
                 _ if echoes && tool.category() == Some("read") && is_open(tool) => {
                     format!(
                         "`{name}` remembers `{fact}` from its own arguments, so an agent can add any row; take it from `result`"
@@ -93,4 +117,30 @@ fn writable_facts(bundle: &CompiledBundle, d: &mut Diagnostics) {
             d.lint(clause.at, LintKind::CallerControlled, message);
         }
     }
+}
+
+/// The stems of the nouns that follow a writing verb, as in `crm.add_contact`, or of the one before it, as in `contacts.add`.
+fn written_nouns(name: &str) -> Vec<String> {
+    let words = words(name);
+    let is_verb = |word: &str| WRITE_VERBS.contains(&word) || READ_VERBS.contains(&word);
+    let verb = words.iter().enumerate().find(|(_, word)| is_verb(word));
+    let Some((verb, _)) = verb.filter(|(_, word)| WRITE_VERBS.contains(&word.as_str())) else { return Vec::new() };
+    let first = if verb + 1 == words.len() { verb.saturating_sub(1) } else { verb };
+    words.iter().skip(first).filter(|word| !is_verb(word)).map(|word| stem(word)).collect()
+}
+
+/// The significant words of a name in snake or camel case, in lower case.
+fn words(name: &str) -> Vec<String> {
+    let mut spaced = String::new();
+    for (before, letter) in " ".chars().chain(name.chars()).zip(name.chars()) {
+        spaced.extend((before.is_ascii_lowercase() && letter.is_ascii_uppercase()).then_some(' '));
+        spaced.push(letter.to_ascii_lowercase());
+    }
+    let words = spaced.split(|letter: char| !letter.is_ascii_alphabetic());
+    words.filter(|word| word.len() > 2 && !FILLERS.contains(word)).map(str::to_owned).collect()
+}
+
+/// What the singular and the plural of a regular English noun have in common.
+fn stem(word: &str) -> String {
+    word.trim_end_matches(['s', 'e']).replace('y', "i")
 }

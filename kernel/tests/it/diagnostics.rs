@@ -170,3 +170,38 @@ fn a_name_that_a_clause_cannot_read_gets_one_error() {
     let variable = "form: short\ntools: [{name: t, remember: [{fact: f, value: 'result.map(facts, facts.a)'}]}]";
     assert_eq!(errors(variable), [""; 0]);
 }
+
+#[test]
+fn lint_finds_a_writer_by_its_name() {
+    let lint = |writer: &str, rule: &str| {
+        let reader = "{name: crm.list_contacts, remember: [{fact: known, each: result, key: item.email}]}";
+        warnings(&format!("form: short\ntools: [{reader}, send, {writer}]\nrules: [{rule}, {{decision: allow}}]"))
+    };
+    let allow = "{tool: send, condition: args.to in facts.known, decision: allow}, {tool: send, decision: deny}";
+    let deny = "{tool: send, condition: '!(args.to in facts.known)', decision: deny}";
+    for rule in [allow, deny] {
+        for writer in ["add_contact", "crm.createNewContact", "contacts.update", "add_known_address"] {
+            assert_one(&lint(writer, rule), &format!("`{writer}` is always allowed"));
+        }
+        for harmless in [
+            "get_contact",
+            "get_contact_store",
+            "delete_contact",
+            "crm.add_note",
+            "add_to_list",
+            "{name: add_contact, class: other}",
+        ] {
+            assert_eq!(lint(harmless, rule), [""; 0], "{harmless}");
+        }
+        assert_eq!(lint("add_contact", &format!("{rule}, {{tool: add_contact, decision: escalate}}")), [""; 0]);
+    }
+}
+
+#[test]
+fn the_recipes_and_the_support_example_have_no_warnings() {
+    let recipes = include_str!("../../../docs/policy/recipes.md").split("```yaml\n").skip(1);
+    let recipes = recipes.map(|block| block.split_once("```").unwrap().0);
+    for source in recipes.chain([include_str!("../../../examples/support/policy.yaml")]) {
+        assert_eq!(warnings(source), [""; 0], "{source}");
+    }
+}
