@@ -1,6 +1,5 @@
 //! Suspending and resuming a running call, and the payloads that a call keeps for that.
 
-use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, Time};
 
 use super::entry::EntryFacts;
@@ -43,11 +42,12 @@ pub(super) fn progress(state: &impl StateWrite, at: &EntryFacts, event: &Event, 
         }
         _ => true,
     });
+    // Kept among the payloads, so that it is erased with them.
+    let salt = facts.as_ref().map(|_| ("salt".to_owned(), state.salt(&StateKey::Outstanding(at.seq.0)).0.to_vec()));
     CallProgress {
         id: body.effects.call.clone().unwrap_or_else(|| at.event_id.clone()),
-        payloads: needed.map(|payload| (payload.role.to_owned(), payload.bytes.clone())).collect(),
+        payloads: needed.map(|payload| (payload.role.to_owned(), payload.bytes.clone())).chain(salt).collect(),
         uses_facts: at.commitment(FACTS_ROLE).is_some(),
-        salt: facts.as_ref().map(|_| state.salt(&StateKey::Outstanding(at.seq.0))).unwrap_or_default(),
         ..CallProgress::default()
     }
 }
@@ -97,7 +97,6 @@ pub(super) fn unlist(state: &mut impl StateWrite, decision: Seq, record: &Outsta
 pub(super) fn payload_erased(state: &mut impl StateWrite, entry: Seq) {
     if let Some(mut record) = outstanding(state, entry.0).filter(|record| !record.progress.id.is_empty()) {
         (record.progress.payloads, record.progress.is_erased) = (Vec::new(), true);
-        record.progress.salt = Hash::default();
         state.put(StateKey::Outstanding(entry.0), Record::Outstanding(record));
     }
 }

@@ -3,7 +3,7 @@
 use assent_kernel::command::Completion::Success;
 use assent_kernel::event::OUTPUT_ROLE;
 use assent_kernel::reason::ReasonCode::FactMissing;
-use assent_kernel::state::StateKey;
+use assent_kernel::state::Record;
 use assent_kernel::verdict::Verdict::{self, Allow, Deny};
 
 use crate::call_lifecycle::{for_user, replays, world_at};
@@ -127,21 +127,23 @@ fn a_write_outdates_the_rows_of_other_end_users() {
     replays(&world);
 }
 
-/// The salt ends each record. After an erasure, the state must not reveal the salts under which earlier seals were made.
+/// After an erasure, the state must not reveal the salts under which earlier seals were made.
 #[test]
 fn records_with_erasable_text_are_salted() {
     let source = format!("{DESK}budgets: [{{id: cap, key: end_user, limit: 9, per: day, match: {{tool: refund}}}}]");
     let salts = |world: &World| -> Vec<Vec<u8>> {
-        let is_salted =
-            |key: &StateKey| matches!(key, StateKey::Facts(..) | StateKey::Counters(..) | StateKey::Outstanding(_));
-        let records = world.state.records().filter(|(key, _)| is_salted(key)).map(|(_, record)| record.encode());
-        records.map(|bytes| bytes[bytes.len() - 32..].to_vec()).collect()
+        let salt = |record: &Record| match record {
+            Record::Outstanding(call) => Some(call.progress.payloads.last()?.1.clone()),
+            Record::Facts(_) | Record::Counters(_) => Some(record.encode().last_chunk::<32>()?.to_vec()),
+            _ => None,
+        };
+        world.state.records().filter_map(|(_, record)| salt(record)).collect()
     };
     let mut world = world_at(13, &source);
     start(&mut world, for_user("ann", refund(5)));
     let before = salts(&world);
     assert_eq!(before.iter().collect::<std::collections::BTreeSet<_>>().len(), 3);
-    assert!(!before.contains(&vec![0; 32]));
+    assert!(before.iter().all(|salt| salt.len() == 32 && *salt != [0; 32]));
     erase_all(&mut world, assent_kernel::event::END_USER_ROLE);
     let stored = world.state.export();
     for salt in before {

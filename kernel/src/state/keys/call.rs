@@ -40,8 +40,6 @@ record! {
         pub has_unknown_outcome: bool,
         /// Whether its decision has the payload `facts`, even if that was erased.
         pub uses_facts: bool as Appended,
-        /// The [salt](crate::state::StateWrite::salt) of the payloads that it keeps for facts.
-        pub(crate) salt: Hash as Appended,
     }
 
     /// The state of an approval that [`ApprovalRecord`](super::ApprovalRecord) has no field for.
