@@ -39,7 +39,7 @@ pub(crate) struct CounterTerms {
     pub(crate) window_text: String,
     /// Who can approve a call that exceeds it; `None` denies such a call.
     pub(crate) approval: Option<ApprovalNeed>,
-    /// Identifies what is counted. A budget with another limit, match or approval continues its counters.
+    /// Identifies the unit and the window. The expressions are no part of it, or rewriting one would free what is spent.
     pub(crate) digest: String,
 }
 
@@ -116,8 +116,8 @@ impl CounterTerms {
             Window::Rolling(micros) => micros.to_string(),
             _ => terms.window_text.clone(),
         };
-        let amount = terms.amount.as_ref().map_or_else(|| unit.name().to_owned(), Cel::tokens);
-        let parts = [amount, terms.key.as_ref().map(Cel::tokens).unwrap_or_default(), window];
+        let amount = if terms.amount.is_some() { "amount" } else { unit.name() };
+        let parts = [amount, if terms.key.is_some() { "key" } else { "" }, &window];
         let digest = sha256(&[b"assent counter/1\n", parts.join("\0").as_bytes()]);
         terms.digest = digest.0.iter().take(8).map(|byte| format!("{byte:02x}")).collect();
         Some(terms)

@@ -11,7 +11,7 @@ use super::tool::Tool;
 use super::work::Work;
 use crate::charge::Unit;
 use crate::facts::result_of;
-use crate::limits::{FACT_BYTES_MAX, FACT_KEY_BYTES_MAX, RESULT_BYTES_MAX};
+use crate::limits::{FACT_BYTES_MAX, FACT_KEY_BYTES_MAX};
 use crate::state::keys::facts::{Change, FactValue, ITEM_BYTES};
 use crate::value::{Object, Value, parse_object};
 
@@ -77,9 +77,10 @@ impl<'b> Extraction<'b> {
         clauses.filter_map(|clause| clause.key.as_ref()).any(|key| self.key_of_arguments(key).is_none())
     }
 
-    /// Whether a write can have produced a row of a fact. No look-up may remove that, or a stale one would reset "once only".
-    pub(crate) fn has_writes(&self, fact: &str) -> bool {
-        self.facts.tables.get(fact).is_none_or(|fact| fact.has_writes)
+    /// Whether a fact only lists the keys that look-ups select. With a value, `when` may be there to skip errors, and a write's row must
+    /// outlast a stale result.
+    pub(crate) fn is_selection(&self, fact: &str) -> bool {
+        self.facts.tables.get(fact).is_some_and(|fact| !fact.has_writes && !fact.has_values)
     }
 
     /// The clauses that remember a fact.
@@ -111,13 +112,14 @@ impl<'b> Extraction<'b> {
         self.work.steps.set(EXTRACTION_STEPS_MAX);
     }
 
-    /// The keys of a clause that can be read, whatever its `when` and `value` give; `None` if the result is too large to tell.
-    pub(crate) fn keys(&self, clause: &Remember) -> Option<BTreeSet<String>> {
+    /// The keys of a clause that can be read, whatever its `when` and `value` give. `None` if there are too many, or with `needs_all` if
+    /// one cannot be read.
+    pub(crate) fn keys(&self, clause: &Remember, needs_all: bool) -> Option<BTreeSet<String>> {
         let Some(key) = &clause.key else { return Some(BTreeSet::from([String::new()])) };
-        let key = |item: &Value| self.key(key, Operands { item: Some(item), ..self.operands() });
-        let keys: BTreeSet<String> = self.items(clause).unwrap_or_default().iter().filter_map(key).collect();
-        let is_unread = keys.is_empty() && self.output.is_some_and(|output| output.len() > RESULT_BYTES_MAX);
-        (!is_unread && self.work.steps.get() > 0).then_some(keys)
+        let items = self.items(clause).or_else(|| (!needs_all).then(Vec::new))?;
+        let keys = items.iter().map(|item| self.key(key, Operands { item: Some(item), ..self.operands() }));
+        let keys: Option<_> = keys.filter(|key| needs_all || key.is_some()).collect();
+        keys.filter(|_| self.work.steps.get() > 0)
     }
 
     fn items(&self, clause: &Remember) -> Option<Vec<Value>> {

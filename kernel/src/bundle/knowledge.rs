@@ -224,7 +224,7 @@ impl Knowledge {
                     "`{fact}` is incomplete in this run, for example because a result did not fit the policy's `remember`; call {lookups}, and tell the user if that does not help"
                 )),
                 (true, false) => {
-                    Some(format!("`{fact}` is not known for this call; wait for running calls, then call {lookups}"))
+                    Some(format!("`{fact}` is not known for this call; wait for running calls, then call {lookups}, and tell the user if that does not help"))
                 }
                 (true, true) => Some(format!(
                     "`{fact}` is not known, because an earlier call's outcome is unknown or no longer stored"

@@ -90,7 +90,7 @@ pub(super) struct Definition {
     has_keys: bool,
     /// Whether a row can have another value than `true`.
     pub(super) has_values: bool,
-    /// Whether a tool other than a look-up remembers it.
+    /// Whether a tool remembers it that is not declared to only read.
     pub(super) has_writes: bool,
     /// The tools that an agent can be told to call for it. A write is none, or the agent would cancel an order to be compensated.
     pub(super) sources: Vec<Arc<str>>,
@@ -259,7 +259,7 @@ impl BundleFacts {
                 d.error(clause.at, BundleErrorKind::InvalidValue, message);
             }
             table.include(b"remember", tool, &clause.written);
-            table.has_writes |= !clause.is_lookup(tool);
+            table.has_writes |= tool.category() != Some("read");
             table.has_values |= !matches!(clause.value, Remembered::Presence);
             if clause.is_lookup(tool) && table.sources.last() != Some(&tool.name) {
                 table.sources.push(tool.name.clone());

@@ -1,6 +1,6 @@
 //! Changes to the tables of a run's facts, which keep them ordered, within their limits, and honest about what they lack.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use assent_ledger::ids::{Seq, Time};
 
@@ -9,7 +9,7 @@ use crate::command::Completion;
 use crate::facts::FactView;
 use crate::limits::{EXCLUDED_ROWS_MAX, FACT_BYTES_MAX, RUN_FACT_TABLES_MAX, RUNNING_FACT_CALLS_MAX};
 use crate::state::keys::FactsRecord;
-use crate::state::keys::facts::{Change, FactRow, FactTable, RunningCall};
+use crate::state::keys::facts::{Change, FactRow, FactTable, FactValue, RunningCall};
 
 /// The outcome of a call whose tool remembers or forgets.
 pub(super) struct CallOutcome<'a> {
@@ -84,14 +84,14 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
         let are_read: Vec<bool> =
             clauses.filter_map(|clause| remember(table, view, outcome, (clause, &remembering), is_stale)).collect();
         let omission = remembering.first().filter(|_| !are_read.is_empty()).map(|call| {
-            if !view.has_keys(&name) {
-                Omission::Unknown
-            } else if remembering.iter().any(|call| call.change == Change::Overwrites) {
-                Omission::Overwritten
-            } else if is_stale || are_read.contains(&false) || outcome.extraction.has_writes(&name) {
-                Omission::Unknown
-            } else {
-                Omission::Excluded { decision: call.decision }
+            let is_read = !are_read.contains(&false);
+            // A key from the arguments is there even if the result is an error.
+            let names_keys = remembering.iter().all(|call| call.key.is_none());
+            Omission {
+                decision: call.decision,
+                is_unreadable: !is_read && outcome.status == Completion::Success,
+                removes: is_read && names_keys && !is_stale && outcome.extraction.is_selection(&name),
+                is_shared: view.has_keys(&name),
             }
         });
         tables.push((table, omission));
@@ -163,37 +163,42 @@ fn remember(
     Some(is_read)
 }
 
-/// What a result means for the rows that it names without giving them a value.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Omission {
-    /// They are unknown for its end user.
-    Unknown,
-    /// They are unknown for every end user, because the call is a write.
-    Overwritten,
-    /// They are absent, because `when` has excluded them from this look-up's result.
-    Excluded { decision: Seq },
+/// How an outcome affects the earlier rows that it names without confirming them.
+#[derive(Clone, Copy)]
+struct Omission {
+    decision: Seq,
+    /// Whether its result did not fit a clause. If the keys cannot be read either, it may name any row.
+    is_unreadable: bool,
+    /// Whether its end user's rows become absent, and not unknown.
+    removes: bool,
+    /// Whether the rows of other end users are about the same things.
+    is_shared: bool,
 }
 
 fn outdate(table: &mut FactTable, outcome: &CallOutcome<'_>, omission: Omission) {
-    let FactRow { entry, end_user, .. } = &outcome.template;
-    let is_earlier =
-        |row: &FactRow| row.entry < *entry && (omission == Omission::Overwritten || row.end_user == *end_user);
+    let (FactRow { entry, end_user, .. }, decision) = (&outcome.template, omission.decision);
+    let is_earlier = |row: &FactRow| row.entry < *entry && (omission.is_shared || row.end_user == *end_user);
     if table.running.is_empty() && !table.rows.iter().any(is_earlier) {
         return;
     }
     let clauses = outcome.extraction.remembering(&table.name).filter(|clause| !clause.keeps_first);
-    let keys: Option<Vec<BTreeSet<String>>> = clauses.map(|clause| outcome.extraction.keys(clause)).collect();
-    let keys: Option<BTreeSet<String>> = keys.map(|all| all.into_iter().flatten().collect());
-    let is_named = |row: &FactRow| keys.as_ref().is_none_or(|keys| keys.contains(&row.key));
-    let excluded = match omission {
-        Omission::Excluded { decision } if keys.is_some() => Some(decision),
-        _ => None,
+    let keys = clauses.map(|clause| outcome.extraction.keys(clause, omission.is_unreadable));
+    let keys: Option<BTreeSet<String>> =
+        keys.collect::<Option<Vec<_>>>().map(|all| all.into_iter().flatten().collect());
+    let new = table.rows.iter().filter(|row| row.entry == *entry);
+    let new: BTreeMap<String, FactValue> = new.filter_map(|row| Some((row.key.clone(), row.value.clone()?))).collect();
+    let is_outdated = |row: &FactRow| {
+        let is_confirmed = row.value.is_some() && row.value.as_ref() == new.get(&row.key);
+        is_earlier(row) && !is_confirmed && keys.as_ref().is_none_or(|keys| keys.contains(&row.key))
     };
-    for row in table.rows.iter_mut().filter(|row| is_earlier(row) && is_named(row)) {
-        row.is_excluded = excluded.is_some_and(|decision| row.is_excluded || row.updated() < decision);
+    for row in table.rows.iter_mut().filter(|row| is_outdated(row)) {
+        row.is_excluded |= omission.removes && keys.is_some() && row.end_user == *end_user && row.updated() < decision;
         (row.value, row.changed, table.changed) = (None, *entry, *entry);
     }
-    let (Some(decision), Some(mut keys)) = (excluded, keys) else { return };
+    let Some(mut keys) = keys else {
+        table.forgotten = table.forgotten.max(*entry);
+        return;
+    };
     // A slower look-up must not add what this one has excluded.
     for row in table.rows.iter().filter(|row| row.end_user == *end_user) {
         keys.remove(&row.key);

@@ -14,6 +14,7 @@ pub(crate) fn result_of(output: &[u8]) -> Option<Value> {
         return None;
     }
     match parse(output) {
+        Ok(Value::Object(members)) if is_stand_in(&members) => None,
         Ok(Value::Object(members)) if is_mcp(&members) => of_mcp(members),
         Ok(Value::Object(mut members)) if is_http(&members) => of_json(members.remove("body")?),
         Ok(value) => of_json(value),
@@ -23,6 +24,12 @@ pub(crate) fn result_of(output: &[u8]) -> Option<Value> {
 
 fn has_only(members: &Object, names: &[&str]) -> bool {
     members.iter().all(|(name, _)| names.contains(&name))
+}
+
+/// Whether a guard has recorded this in place of a result that is too large, or is not JSON.
+fn is_stand_in(members: &Object) -> bool {
+    let has_exactly = |names: &[&str]| has_only(members, names) && names.iter().all(|name| members.get(name).is_some());
+    has_exactly(&["bytes", "sha256"]) || has_exactly(&["python"])
 }
 
 fn is_mcp(members: &Object) -> bool {

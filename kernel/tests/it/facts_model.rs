@@ -40,7 +40,7 @@ const OVERWRITES: [(&str, &str); 2] = [
 ];
 /// The same rules with a fact that lists only pending orders.
 const EXCLUDES: [(&str, &str); 2] = [
-    ("key: result.id, value: result.status", r#"key: result.id, when: 'result.status == "pending"'"#),
+    ("value: result.status}]", r#"when: 'result.status == "pending"'}], category: read"#),
     (r#"facts.order[args.id] == "pending""#, "args.id in facts.order"),
 ];
 const AMOUNT: u64 = 40;

@@ -47,6 +47,26 @@ fn no_look_up_removes_the_row_of_a_write() {
 }
 
 #[test]
+fn an_error_or_a_failed_write_that_when_excludes_lifts_no_denial() {
+    for (tool, clause) in [
+        ("", "key: args.id, when: result.ok"),
+        ("", "key: result.id, when: result.ok"),
+        ("category: read, ", "key: args.id, when: result.ok"),
+        ("category: read, ", "key: result.id, when: result.ok, value: result.ok"),
+    ] {
+        let source = format!(
+            "form: short\ntools: [refund, {{name: check, {tool}remember: [{{fact: frozen, {clause}}}]}}]\n\
+             rules: [{{tool: refund, condition: args.id in facts.frozen, decision: deny}}, {{decision: allow}}]"
+        );
+        let mut world = world_at(13, &source);
+        for ok in [true, false] {
+            perform(&mut world, call("check", r#"{"id":"A1"}"#), &format!(r#"{{"id":"A1","ok":{ok}}}"#));
+            assert_eq!(verdict(&mut world, refund(5)), Deny, "{tool}{clause}");
+        }
+    }
+}
+
+#[test]
 fn a_write_that_when_excludes_withdraws_the_row_from_every_end_user() {
     let write = "  - {name: close_account, remember: [{fact: payee, key: args.iban, when: args.trusted}]}";
     let source = DESK.replace("  - close_account", write).replace("args.id == facts.customer", "true");
@@ -78,11 +98,47 @@ fn a_result_that_when_excludes_removes_the_row_that_it_names() {
 }
 
 #[test]
-fn a_result_that_is_too_large_outdates_every_row_that_it_may_name() {
-    let mut world = desk();
-    look_up(&mut world, PENDING);
-    look_up(&mut world, &CANCELLED.replace("cancelled", &"x".repeat(300 << 10)));
-    assert_eq!(codes(&mut world, cancel())[0], FactMissing);
+fn a_result_whose_key_cannot_be_read_outdates_every_row() {
+    let guarded =
+        DESK.replace("{fact: order, key: result.id,", r#"{fact: order, when: '"id" in result', key: result.id,"#);
+    let large = CANCELLED.replace("cancelled", &"x".repeat(300 << 10));
+    let (error, digest) = (r#"{"error":"not found"}"#, r#"{"sha256":"00","bytes":2000000}"#);
+    for (source, result, is_missing) in [
+        (DESK, error, true),
+        (&guarded, error, false),
+        (&guarded, &large, true),
+        (&guarded, digest, true),
+        (&guarded, r#"{"python":"Order(...)"}"#, true),
+    ] {
+        let mut world = world_at(13, source);
+        look_up(&mut world, PENDING);
+        look_up(&mut world, result);
+        assert_eq!(codes(&mut world, cancel()).contains(&FactMissing), is_missing, "{result:.40}");
+    }
+}
+
+#[test]
+fn a_slow_look_up_does_not_follow_a_newer_result_that_gave_no_row() {
+    let when = r#"{fact: order, when: 'result.status == "pending"', key: result.id,"#;
+    for newer in [CANCELLED, "Error"] {
+        let mut world = world_at(13, &DESK.replace("{fact: order, key: result.id,", when));
+        let slow = start(&mut world, call("get_order", r#"{"try":1}"#));
+        look_up(&mut world, newer);
+        slow.finish(&mut world, Success, PENDING);
+        assert_eq!(verdict(&mut world, cancel()), Deny, "{newer}");
+        look_up(&mut world, PENDING);
+        assert_eq!(verdict(&mut world, cancel()), Allow, "{newer}");
+    }
+}
+
+#[test]
+fn another_end_users_newer_result_outdates_a_row_unless_it_agrees() {
+    for (newer, expected) in [(PENDING.to_owned(), Allow), (PENDING.replace("pending", "shipped"), Deny)] {
+        let mut world = desk();
+        perform(&mut world, for_user("ann", call("get_order", "{}")), PENDING);
+        perform(&mut world, for_user("bob", call("get_order", "{}")), &newer);
+        assert_eq!(verdict(&mut world, for_user("ann", cancel())), expected);
+    }
 }
 
 #[test]

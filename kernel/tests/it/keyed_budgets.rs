@@ -64,7 +64,7 @@ fn each_customer_has_a_budget_across_runs() {
     );
     assert!(!in_leaves(&world, from, "ann-77") && !in_leaves(&world, from, "600.25"));
     assert!(world.state.records().all(|(key, _)| !format!("{key:?}").contains("ann-77")));
-    activate_source(&mut world, &source(&DAILY.replace("1000", "700").replace("args.amount", "args . amount")));
+    activate_source(&mut world, &source(&DAILY.replace("1000", "700").replace("args.amount", r#"'args["amount"]'"#)));
     assert_eq!(left(&world, "ann-77"), "99.75", "a new limit continues the counters");
     wait(&mut world, 2 * DAY);
     assert!(world.state.records().all(|(key, _)| !matches!(key, StateKey::Counters(..) | StateKey::Derived(..))));
