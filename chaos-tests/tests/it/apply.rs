@@ -108,7 +108,7 @@ async fn only_pruning_removes_and_only_an_explicit_key_enables() {
     git.expect("apply -f git", 0, &["# one principal b: not in the files", "no changes"]).await;
     git.ping("b", "test", 0).await;
     let removals =
-        ["- one policy test", "- one principal b", "- one credential b", "# one credential admin", "3 changes"];
+        ["- one policy test", "- one principal b", "- one credential b", "? one credential admin", "3 changes"];
     git.expect("apply -f git --prune --dry-run", 3, &removals).await;
     git.expect("apply -f git --prune", 0, &removals).await;
     git.expect("apply -f git --prune", 0, &["no changes"]).await;
@@ -131,7 +131,7 @@ async fn only_pruning_removes_and_only_an_explicit_key_enables() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_conflict_stops_the_whole_plan() {
+async fn a_conflict_stops_every_change_that_is_no_revocation() {
     let git = Repository::create("apply-conflict").await;
     git.expect("apply -f git", 0, &[]).await;
     let before = git.entries().await;
@@ -148,6 +148,55 @@ async fn a_conflict_stops_the_whole_plan() {
         git.expect("apply -f git", 1, &[cause, "nothing was changed"]).await;
     }
     assert_eq!(git.entries().await, before);
+
+    let leaving = FULL
+        .replace("owner: team}, {subject: b}", "owner: other}, {subject: b, disabled: true}")
+        .replace("keys/a.token}", "keys/a.token, revoked: true}")
+        .replace("keys/admin.token}", "keys/admin.token, revoked: true}");
+    git.write("one.yaml", &leaving.replace("days: 30", "days: 60"));
+    let apply = "--token-file git/keys/admin.token apply -f git";
+    git.expect(apply, 1, &["- one credential a", "- one principal b", "except 2 revocations"]).await;
+    git.expect(&format!("{apply} --dry-run"), 3, &["60 days", "- one credential admin", "2 changes planned"]).await;
+    git.ping("a", "prod", 1).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn runtime_rules_and_kill_switches_are_drift_and_are_never_removed() {
+    let git = Repository::create("apply-overrides").await;
+    git.expect("apply -f git", 0, &[]).await;
+    git.expect("credential issue --tenant - --name ci --role monitor -o ci.token", 0, &[]).await;
+    git.write("one.yaml", "tenants: {one: {policies: {prod: policies/p.yaml, test: policies/p.yaml}}}");
+    git.write("policies/runtime.yaml", "rules: [{id: incident, match: {tool: ping}, decision: deny}]");
+    let set_runtime = "policy runtime git/policies/runtime.yaml --tenant one --environment test";
+    git.expect(set_runtime, 0, &[]).await;
+    git.expect("kill-switch engage --tenant one --agent b", 0, &[]).await;
+    let drift = ["? one runtime-rules test", "? one kill-switch agent b", "no changes; 2 differences"];
+    let check = "--token-file ci.token apply -f git --dry-run";
+    git.expect(check, 3, &drift).await;
+    git.expect("apply -f git --prune", 0, &drift).await;
+    git.ping("a", "test", 3).await;
+    git.expect("--json policy list --tenant one", 0, &[r#""runtime_rules":""#, r#""runtime_rules":null"#]).await;
+
+    git.write("policies/runtime.yaml", "rules: []");
+    git.expect(set_runtime, 0, &[]).await;
+    git.expect("kill-switch release --tenant one --agent b", 0, &[]).await;
+    assert_eq!(git.expect(check, 0, &[]).await, "no changes\n");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_policy_must_not_name_an_issuer_that_its_tenant_will_not_have() {
+    let git = Repository::create("apply-references").await;
+    let tenant = |issuer: &str| {
+        let terms = "{url: 'https://ci.example', audience: assent, subjects: [a]}";
+        format!("tenants: {{one: {{policies: {{prod: policies/p.yaml}}, issuers: {{{issuer}: {terms}}}}}}}")
+    };
+    for names in ["match: {tool: ping, issuer: ci}", r#"match: {}, condition: 'identity.issuer in ["ci", ""]'"#] {
+        git.write("policies/p.yaml", &POLICY.replace("match: {tool: ping}", names));
+        git.write("one.yaml", &tenant("github"));
+        git.expect("apply -f git", 1, &["! one policy prod: names the issuer ci", "1 conflict"]).await;
+        git.write("one.yaml", &tenant("ci"));
+        git.expect("apply -f git --dry-run", 3, &["0 conflicts"]).await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -236,17 +285,13 @@ async fn quotas_are_declared_changed_by_hand_and_pruned() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_rotation_at_the_credentials_quota_names_a_way_that_works() {
+async fn a_rotation_at_the_credentials_quota_revokes_first() {
     let git = Repository::create("apply-rotation").await;
     git.expect("apply -f git", 0, &[]).await;
     git.expect("tenant quota one --credentials 3", 0, &[]).await;
     let old = "{name: a, role: agent, subject: a, revoked: true}";
     let new = "{name: a2, role: agent, subject: a, token_file: keys/a2.token}";
     git.write("one.yaml", &format!("tenants: {{one: {{credentials: [{old}, {new}]}}}}"));
-    let apply = "--token-file git/keys/admin.token apply -f git";
-    // Retries come each second. The latencies of many would add up until the deadline interrupts the last one.
-    git.expect(&format!("--deadline 5 {apply}"), 1, &["must first be revoked", "`assent credential revoke`"]).await;
-    git.expect("--token-file git/keys/admin.token credential revoke --tenant one --name a", 0, &[]).await;
-    git.expect(apply, 0, &["1 change applied"]).await;
+    git.expect("--token-file git/keys/admin.token apply -f git", 0, &["2 changes applied"]).await;
     git.ping("a2", "prod", 0).await;
 }

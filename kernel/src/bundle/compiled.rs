@@ -219,6 +219,14 @@ impl CompiledBundle {
         tool.charged.1.iter().filter_map(|position| self.rates.get(usize::try_from(*position).ok()?))
     }
 
+    /// The issuers that its rules name in a `match` or a condition, with repetitions.
+    pub fn issuers(&self) -> impl Iterator<Item = &str> {
+        self.rules.iter().flat_map(|rule| {
+            let matched = rule.identity.iter().flat_map(|identity| &identity.issuers).map(|name| &**name);
+            matched.chain(rule.condition.iter().flat_map(super::cel::Cel::issuers))
+        })
+    }
+
     /// Whether a rule for the tool with this name reads a fact or the user's words.
     pub(crate) fn reads_facts_for(&self, tool: &str) -> bool {
         let positions = self.tool(tool).into_iter().flat_map(|tool| tool.rules.iter());

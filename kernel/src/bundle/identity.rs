@@ -21,7 +21,7 @@ const PATTERNS_MAX: usize = 64;
 /// The issuers and claims that a rule matches.
 #[derive(Debug, Clone)]
 pub(super) struct IdentityMatch {
-    issuers: Vec<Arc<str>>,
+    pub(super) issuers: Vec<Arc<str>>,
     claims: Vec<(String, Vec<SubjectPattern>)>,
 }
 

@@ -42,7 +42,7 @@ pub(super) fn progress(state: &impl StateWrite, at: &EntryFacts, event: &Event, 
         }
         _ => true,
     });
-    // Kept among the payloads, so that it is erased with them.
+    // Kept among the payloads, so that it is erased with them. It fits, because a call keeps only one of input and replacement.
     let salt = facts.as_ref().map(|_| ("salt".to_owned(), state.salt(&StateKey::Outstanding(at.seq.0)).0.to_vec()));
     CallProgress {
         id: body.effects.call.clone().unwrap_or_else(|| at.event_id.clone()),

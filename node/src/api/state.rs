@@ -123,6 +123,22 @@ async fn list<T: Message + 'static>(
     Page::fill(scan, request, step).await
 }
 
+async fn active_bundles(scan: &Scan, request: ListRequest) -> Result<v1::ActiveBundlesResponse, ApiError> {
+    let tenant = tenant_of(&request.tenant, &scan.caller)?;
+    let (mut bundles, next_after) = list(scan, request, StateKey::ActiveBundle, write::active_bundle).await?;
+    let with_runtime_rules = move |api: &Api| {
+        let view = api.node.store().view();
+        for info in &mut bundles {
+            let key = StateKey::RuntimeRules(tenant.clone(), info.environment.clone());
+            if let Some(Record::RuntimeRules(rules)) = view.get(&key).as_deref() {
+                info.runtime_hash = rules.hash.0.to_vec().into();
+            }
+        }
+        Ok(v1::ActiveBundlesResponse { bundles, next_after })
+    };
+    scan.state_slice(with_runtime_rules).await
+}
+
 /// Outstanding decisions lie in the order of their positions, of all tenants together.
 async fn intents(scan: &Scan, request: ListRequest) -> Result<v1::IntentsResponse, ApiError> {
     let tenant = tenant_of(&request.tenant, &scan.caller)?;
@@ -371,8 +387,8 @@ impl State for StateService {
         &self,
         request: Request<ListRequest>,
     ) -> Result<Response<v1::ActiveBundlesResponse>, Status> {
-        let (bundles, next_after) = self.list(request, StateKey::ActiveBundle, write::active_bundle).await?;
-        Ok(Response::new(v1::ActiveBundlesResponse { bundles, next_after }))
+        let (scan, request) = self.scan(request).await?;
+        active_bundles(&scan, request).await.map(Response::new).map_err(|e| self.api.failed(e))
     }
 
     async fn approvals(&self, request: Request<ListRequest>) -> Result<Response<v1::ApprovalsResponse>, Status> {

@@ -14416,6 +14416,9 @@ pub struct ActiveBundleInfo {
     pub environment: ::prost::alloc::string::String,
     #[prost(bytes = "bytes", tag = "2")]
     pub bundle_hash: ::prost::bytes::Bytes,
+    /// The hash of the environment's runtime rules; empty if it has none.
+    #[prost(bytes = "bytes", tag = "3")]
+    pub runtime_hash: ::prost::bytes::Bytes,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ApprovalsResponse {

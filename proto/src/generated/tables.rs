@@ -2189,6 +2189,7 @@ pub static ACTIVE_BUNDLE_INFO: Message = Message {
 name: "ActiveBundleInfo", doc: "", fields: &[
 Field { name: "environment", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "bundle_hash", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
+Field { name: "runtime_hash", number: 3, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The hash of the environment's runtime rules; empty if it has none." },
 ] };
 /// `ApprovalsResponse`.
 pub static APPROVALS_RESPONSE: Message = Message {

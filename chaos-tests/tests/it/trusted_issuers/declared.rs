@@ -29,6 +29,16 @@ async fn an_applied_issuer_gives_its_roles_and_a_repetition_keeps_its_credential
     assert_eq!(apply(&mapped, " --prune").await, "no changes\n");
     rig.assent("--token-file pod.token credential list").await;
 
+    // An unlisted issuer satisfies a policy until it is pruned.
+    let policy = "form: short\ntools: [pay]\nrules: [{match: {issuer: k8s}, decision: deny}]";
+    fs::write(real.dir().join("named.yaml"), policy).unwrap();
+    let files = format!("tenants: {{{TENANT}: {{policies: {{named: named.yaml}}, issuers: {{}}}}}}");
+    fs::write(real.dir().join("other.yaml"), files).unwrap();
+    for (flags, is_refused) in [("", false), (" --prune", true)] {
+        let plan = assent(real, &format!("apply -f other.yaml --dry-run{flags}")).await.out;
+        assert_eq!((plan.contains("planned"), plan.contains("names the issuer k8s")), (true, is_refused), "{plan}");
+    }
+
     assert!(apply("{}", "").await.contains("issuer k8s: not in the files"));
     assert!(apply("{}", " --prune").await.contains("issuer k8s: stop trusting it"));
     assert_eq!(assent(real, "--token-file pod.token credential list").await.code, Some(1));

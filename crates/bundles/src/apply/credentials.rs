@@ -83,7 +83,7 @@ pub async fn plan<'a>(
             // Not a conflict, so that the same files also apply to a new ledger.
             (None, true) => plan.keep(resource, "no credential has this name, so nothing is revoked"),
             (Some(info), true) if !info.revoked => {
-                plan.request(resource.item(Action::Remove, "revoke"), revoke(scope, &info.name));
+                plan.revoke(resource.item(Action::Remove, "revoke"), revoke(scope, &info.name));
             }
             (Some(_), true) => {}
             (Some(info), false) if info.revoked => plan.keep(resource, "revoked; a replacement needs a new name"),
@@ -99,7 +99,8 @@ pub async fn plan<'a>(
         let resource = scope.resource("credential", &info.name);
         if info.role == names::ADMIN {
             // It may be the caller's own, and a revocation is permanent.
-            plan.keep(resource, "not in the files; a tenant-admin is revoked only by `revoked: true`");
+            let detail = "not in the files; a tenant-admin is revoked only by `revoked: true`";
+            if plan.prunes { plan.drift(resource, detail) } else { plan.keep(resource, detail) }
         } else {
             plan.unlisted(resource, "revoke", ledger.send(revoke(scope, &info.name)));
         }

@@ -1,6 +1,6 @@
 //! Reads and checks the files, without a ledger.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -59,6 +59,13 @@ impl Declaration {
     /// A file is unreadable or invalid.
     pub fn read(paths: &[PathBuf], is_complete: bool, read_policy: ReadPolicy) -> Result<Declaration, ApplyError> {
         read(paths, is_complete, read_policy).map_err(|error| ApplyError::Invalid(error.into()))
+    }
+
+    /// Lets a plan refuse a policy that names an issuer which its tenant will not have. `find` returns the issuers in a policy's source.
+    #[must_use]
+    pub fn with_issuers_of_policies(mut self, find: fn(&[u8]) -> BTreeSet<String>) -> Declaration {
+        self.tenants.values_mut().flat_map(Tenant::policies_mut).for_each(|policy| policy.find_issuers(find));
+        self
     }
 }
 

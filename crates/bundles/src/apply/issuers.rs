@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use assent_sdk::v1;
+use assent_sdk::{ClientError, v1};
 use serde::Deserialize;
 
 use super::error::{ApplyError, Invalid};
 use super::names;
 use super::plan::{Action, Plan, Scope};
+use super::policies::Policy;
 
 pub const ISSUERS_MAX: usize = 32;
 pub const ITEMS_MAX: usize = 32;
@@ -176,6 +177,37 @@ fn shown(terms: &v1::Issuer) -> [(&'static str, String); 12] {
         ("credentials_max", terms.credentials_max.to_string()),
         ("trusted_email_claim", format!("{:?}", terms.trusted_email_claim)),
     ]
+}
+
+/// A rule about an issuer that does not exist matches nothing, so a renamed issuer would switch off the rules that deny its callers.
+pub async fn check_references(
+    plan: &mut Plan<'_>,
+    scope: Scope<'_>,
+    policies: &BTreeMap<String, Policy>,
+    declared: Option<&BTreeMap<String, Issuer>>,
+) -> Result<(), ApplyError> {
+    let named =
+        policies.iter().flat_map(|(environment, policy)| policy.issuers.iter().map(move |name| (environment, name)));
+    let mut missing: Vec<_> =
+        named.filter(|(_, name)| declared.is_none_or(|issuers| !issuers.contains_key(*name))).collect();
+    let keeps_unlisted = scope.exists && (declared.is_none() || !plan.prunes);
+    if keeps_unlisted && !missing.is_empty() {
+        match plan.ledger.client.all_issuers(scope.list_request(), plan.ledger.deadline).await {
+            // A monitor's dry run cannot list them.
+            Err(ClientError::Refused { code, .. }) if code == "FORBIDDEN" => return Ok(()),
+            listed => {
+                let listed = listed?;
+                missing.retain(|(_, name)| listed.iter().all(|issuer| issuer.name != **name));
+            }
+        }
+    }
+    for (environment, name) in missing {
+        plan.conflict(
+            scope.resource("policy", environment),
+            format!("names the issuer {name}, which the tenant will not have"),
+        );
+    }
+    Ok(())
 }
 
 pub async fn plan(

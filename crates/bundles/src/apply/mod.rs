@@ -9,6 +9,7 @@ mod documents;
 mod error;
 mod issuers;
 mod names;
+mod overrides;
 mod plan;
 mod policies;
 mod principals;
@@ -39,9 +40,16 @@ pub async fn plan<'a>(ledger: Ledger<'a>, declared: &'a Declaration, prunes: boo
         quotas::plan(&mut plan, quotas::DEFAULT_SCOPE, defaults).await?;
     }
     tenants::plan(&mut plan, &declared.tenants, declared.is_complete).await?;
-    // Removals come last, so that a replacement exists before its predecessor stops working.
-    // After the caller's own credential, nothing else could be revoked.
-    let caller = ledger.client.whoami(ledger.deadline()).await.unwrap_or_default();
-    plan.changes.sort_by_key(|change| (change.item.action == Action::Remove, change.item.is_credential_of(&caller)));
+    // A revocation must not wait for a change that may fail. What is pruned must be replaced first, and once the caller's own
+    // credential has ended, nothing else can be applied.
+    let caller = ledger.client.whoami(ledger.deadline()).await;
+    for change in &mut plan.changes {
+        // After a conflict, the caller needs its credential to repeat the command.
+        change.is_revocation &= caller.as_ref().is_ok_and(|caller| !change.item.concerns(caller));
+    }
+    let caller = caller.unwrap_or_default();
+    plan.changes.sort_by_key(|change| {
+        (change.item.concerns(&caller), !change.is_revocation, change.item.action == Action::Remove)
+    });
     Ok(plan)
 }

@@ -49,6 +49,8 @@ pub enum Action {
     Conflict,
     /// A resource that is left as it is, although the files do not describe its state.
     Keep,
+    /// A difference that a plan leaves to a person, and that stops no other change.
+    Drift,
 }
 
 impl Action {
@@ -60,6 +62,7 @@ impl Action {
             Action::Remove => '-',
             Action::Conflict => '!',
             Action::Keep => '#',
+            Action::Drift => '?',
         }
     }
 }
@@ -97,8 +100,15 @@ pub struct Item {
 }
 
 impl Item {
-    pub(super) fn is_credential_of(&self, caller: &v1::WhoamiResponse) -> bool {
-        self.kind == "credential" && self.tenant == caller.tenant && self.name == caller.name
+    /// Whether the change can end the caller's own credential.
+    pub(super) fn concerns(&self, caller: &v1::WhoamiResponse) -> bool {
+        let own = match (self.kind, self.action) {
+            ("credential", Action::Remove) => &caller.name,
+            ("principal", Action::Remove) => &caller.subject,
+            ("issuer", Action::Update | Action::Remove) => &caller.issuer,
+            _ => return false,
+        };
+        self.tenant == caller.tenant && self.name == *own
     }
 }
 
@@ -107,6 +117,9 @@ impl Item {
 pub struct Change<'a> {
     /// The difference.
     pub item: Item,
+    /// Whether the files revoke or disable the resource explicitly, and it is not the caller's own. Such a change should be applied even if
+    /// the plan has conflicts.
+    pub is_revocation: bool,
     /// Does nothing until it is awaited, and then returns the position of its entry.
     pub step: LocalBoxFuture<'a, Result<u64, ApplyError>>,
 }
@@ -117,9 +130,9 @@ pub struct Plan<'a> {
     pub(super) prunes: bool,
     /// The changes, in the order in which they must be applied.
     pub changes: Vec<Change<'a>>,
-    /// The differences that no request can remove. With any of them, no change should be applied.
+    /// The differences that no request can remove. With any of them, only revocations should be applied.
     pub conflicts: Vec<Item>,
-    /// The resources that are left as they are.
+    /// The resources that are left as they are. Those with [`Action::Drift`] differ from the files.
     pub notes: Vec<Item>,
 }
 
@@ -130,12 +143,17 @@ impl<'a> Plan<'a> {
 
     /// Adds a change.
     pub(super) fn change(&mut self, item: Item, step: impl Future<Output = Result<u64, ApplyError>> + 'a) {
-        self.changes.push(Change { item, step: Box::pin(step) });
+        self.changes.push(Change { item, is_revocation: false, step: Box::pin(step) });
     }
 
     /// Adds a change that is a single request.
     pub(super) fn request(&mut self, item: Item, request: impl CommandRequest<Response = v1::CommandResponse>) {
         self.change(item, self.ledger.send(request));
+    }
+
+    /// Adds an explicit revocation, which depends on no other change.
+    pub(super) fn revoke(&mut self, item: Item, request: impl CommandRequest<Response = v1::CommandResponse>) {
+        self.changes.push(Change { item, is_revocation: true, step: Box::pin(self.ledger.send(request)) });
     }
 
     /// Handles a resource that the files omit: `step` removes it with `--prune`, and a note names it otherwise.
@@ -154,6 +172,10 @@ impl<'a> Plan<'a> {
 
     pub(super) fn conflict(&mut self, resource: Resource<'_>, detail: impl Into<String>) {
         self.conflicts.push(resource.item(Action::Conflict, detail));
+    }
+
+    pub(super) fn drift(&mut self, resource: Resource<'_>, detail: impl Into<String>) {
+        self.notes.push(resource.item(Action::Drift, detail));
     }
 
     pub(super) fn keep(&mut self, resource: Resource<'_>, detail: impl Into<String>) {

@@ -1,6 +1,6 @@
 //! The active policy of each of a tenant's environments.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use assent_ledger::signing::PolicyChange;
@@ -9,7 +9,7 @@ use serde::Deserialize;
 
 use super::error::{ApplyError, Invalid};
 use super::plan::{Action, Ledger, Plan, Scope};
-use super::{authorizations, names};
+use super::{authorizations, names, overrides};
 use crate::offer::{hashes_of, offer};
 
 pub const ENVIRONMENTS_MAX: usize = 64;
@@ -28,6 +28,15 @@ pub struct Policy {
     path: PathBuf,
     #[serde(skip)]
     source: Vec<u8>,
+    /// The issuers that its rules name.
+    #[serde(skip)]
+    pub(super) issuers: BTreeSet<String>,
+}
+
+impl Policy {
+    pub(super) fn find_issuers(&mut self, find: fn(&[u8]) -> BTreeSet<String>) {
+        self.issuers = find(&self.source);
+    }
 }
 
 /// Reads and compiles the policies.
@@ -48,6 +57,7 @@ pub async fn plan<'a>(
     let (ledger, mut active) = (plan.ledger, BTreeMap::new());
     if scope.exists {
         let listed = ledger.client.all_active_bundles(scope.list_request(), ledger.deadline).await?;
+        overrides::plan(plan, scope, &listed).await?;
         active.extend(listed.into_iter().map(|info| (info.environment, info.bundle_hash)));
     }
     let mut environments = active.len();

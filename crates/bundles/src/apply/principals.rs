@@ -26,7 +26,7 @@ pub fn check(declared: &[Principal]) -> Result<(), Invalid> {
     names::distinct("principal", declared.iter().map(|principal| principal.subject.as_str()))
 }
 
-/// Plans the principals, if they are declared. Returns the subjects that are enabled before the plan's removals.
+/// Plans the principals, if they are declared. Returns the subjects that are enabled before the plan prunes.
 pub async fn plan(
     plan: &mut Plan<'_>,
     scope: Scope<'_>,
@@ -44,6 +44,8 @@ pub async fn plan(
         let info = current.remove(&principal.subject);
         if info.is_none() || principal.disabled == Some(false) {
             enabled.insert(principal.subject.clone());
+        } else if principal.disabled == Some(true) {
+            enabled.remove(&principal.subject);
         }
         plan_principal(plan, scope, principal, info.as_ref());
     }
@@ -72,6 +74,9 @@ fn plan_principal(plan: &mut Plan<'_>, scope: Scope<'_>, principal: &Principal, 
         (Some(_), _) => {}
     }
     match (current.is_some_and(|info| info.disabled), principal.disabled) {
+        (false, Some(true)) if current.is_some() => {
+            plan.revoke(resource.item(Action::Remove, "disable"), disable(scope, &subject));
+        }
         (false, Some(true)) => plan.request(resource.item(Action::Remove, "disable"), disable(scope, &subject)),
         (true, Some(false)) => {
             let request = v1::EnablePrincipalRequest { tenant, subject, ..Default::default() };

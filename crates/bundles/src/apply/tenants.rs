@@ -44,6 +44,10 @@ impl Tenant {
         self.credentials.as_mut().map_or(Ok(()), |declared| credentials::resolve(declared, directory))
     }
 
+    pub fn policies_mut(&mut self) -> impl Iterator<Item = &mut Policy> {
+        self.policies.iter_mut().flat_map(BTreeMap::values_mut)
+    }
+
     pub fn credentials(&self) -> &[Credential] {
         self.credentials.as_deref().unwrap_or_default()
     }
@@ -60,7 +64,13 @@ pub async fn plan<'a>(
     for (name, tenant) in declared {
         let info = current.remove(name);
         let scope = Scope { tenant: name, exists: info.is_some() };
-        plan_tenant(plan, scope, tenant, &info.unwrap_or_default()).await?;
+        let (info, first) = (info.unwrap_or_default(), plan.changes.len());
+        plan_tenant(plan, scope, tenant, &info).await?;
+        if info.disabled && tenant.disabled == Some(false) {
+            // A principal can be disabled only after its tenant is enabled.
+            let changes = plan.changes.iter_mut().skip(first);
+            changes.for_each(|change| change.is_revocation &= change.item.kind != "principal");
+        }
     }
     for info in current.values().filter(|info| is_complete && !info.disabled) {
         set_disabled(plan, Scope { tenant: &info.tenant, exists: true }, true);
@@ -115,6 +125,7 @@ async fn plan_tenant<'a>(
     }
     if let Some(declared) = &tenant.policies {
         policies::plan(plan, scope, declared).await?;
+        issuers::check_references(plan, scope, declared, tenant.issuers.as_ref()).await?;
     }
     if !observes {
         plan_settings(plan, scope, tenant, current).await;

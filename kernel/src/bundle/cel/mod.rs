@@ -286,6 +286,16 @@ impl Cel {
         read
     }
 
+    /// The names that it compares `identity.issuer` with. The empty one stands for a caller without an issuer.
+    pub(super) fn issuers(&self) -> impl Iterator<Item = &str> {
+        let is_issuer = |expr: &&Expr| matches!(expr.kind, Kind::Name(Name::Issuer));
+        let tests = self.nodes().filter(|expr| matches!(expr.kind, Kind::Compare(..) | Kind::In(..)));
+        let operands = tests.map(Expr::parts).filter(move |parts| parts.iter().any(is_issuer)).flatten();
+        let items =
+            operands.flat_map(|expr| if matches!(expr.kind, Kind::List(_)) { expr.parts() } else { vec![expr] });
+        items.filter_map(Expr::literal).filter(|name| !name.is_empty())
+    }
+
     /// Whether it reads the caller's verified identity.
     pub(super) fn reads_identity(&self) -> bool {
         self.reads(&[Name::Issuer, Name::Claims])

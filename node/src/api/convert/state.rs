@@ -42,7 +42,7 @@ pub fn run(request: &ListRequest, run_id: String, record: Record) -> Option<v1::
 /// The bundle of an environment.
 pub fn active_bundle(_: &ListRequest, environment: String, record: Record) -> Option<v1::ActiveBundleInfo> {
     let Record::ActiveBundle(active) = record else { return None };
-    Some(v1::ActiveBundleInfo { environment, bundle_hash: active.bundle.0.to_vec().into() })
+    Some(v1::ActiveBundleInfo { environment, bundle_hash: active.bundle.0.to_vec().into(), ..Default::default() })
 }
 
 /// An approval.

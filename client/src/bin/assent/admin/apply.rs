@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use assent_bundles::apply::{self, Action, Declaration, Item, Ledger, Plan};
+use assent_bundles::apply::{self, Action, Change, Declaration, Item, Ledger, Plan};
 use clap::Args;
 use serde_json::json;
 
@@ -14,7 +14,7 @@ use crate::terminal::output::{CliError, NOT_ALLOWED, Out, counted, plain, warn};
 /// The files and what to do with them.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Exit codes: 0 the ledger matches the files, 1 error or conflict, 2 invalid file, 3 drift (--dry-run only)."
+    after_help = "Exit codes: 0 no change is left to apply, 1 error or conflict, 2 invalid file, 3 drift (--dry-run only)."
 )]
 pub struct ApplyArgs {
     /// YAML or JSON file, or a directory of such files; repeatable
@@ -34,31 +34,50 @@ pub struct ApplyArgs {
 pub async fn run(context: &Context, args: ApplyArgs) -> Result<ExitCode, CliError> {
     context.must_be_fresh("each change is a separate request")?;
     let declared = Declaration::read(&args.files, args.all_tenants, read_policy)?;
+    #[cfg(feature = "policy")]
+    let declared = declared.with_issuers_of_policies(|source| {
+        let bundle = assent_kernel::bundle::compile(source);
+        bundle.iter().flat_map(|bundle| bundle.issuers()).map(str::to_owned).collect()
+    });
     let (client, deadline) = (context.client()?, || context.deadline());
     let ledger = Ledger::new(&client, &deadline, bundle::note_activation);
-    let Plan { changes, conflicts, notes, .. } = apply::plan(ledger, &declared, args.prune).await?;
+    let Plan { mut changes, conflicts, notes, .. } = apply::plan(ledger, &declared, args.prune).await?;
     let (out, total) = (context.out(), changes.len() as u64);
     for item in notes.iter().chain(&conflicts) {
         print(out, item, None)?;
     }
-    let summary =
-        |applied: u64| json!({"action": "summary", "changes": total, "applied": applied, "conflicts": conflicts.len()});
+    let drift = notes.iter().filter(|item| item.action == Action::Drift).count() as u64;
+    let summary = |applied: u64| json!({"action": "summary", "changes": total, "applied": applied, "conflicts": conflicts.len(), "drift": drift});
     let unresolved = counted(conflicts.len() as u64, "conflict");
+    let left = if drift > 0 { format!("; {} to resolve by hand", counted(drift, "difference")) } else { String::new() };
     if total == 0 && conflicts.is_empty() {
-        out.emit(&summary(0), || "no changes".to_owned())?;
-        return Ok(ExitCode::SUCCESS);
+        out.emit(&summary(0), || format!("no changes{left}"))?;
+        return Ok(if args.dry_run && drift > 0 { ExitCode::from(NOT_ALLOWED) } else { ExitCode::SUCCESS });
     }
     if args.dry_run {
         for change in &changes {
             print(out, &change.item, None)?;
         }
-        out.emit(&summary(0), || format!("{} planned, {unresolved}; nothing was changed", counted(total, "change")))?;
+        let planned = counted(total, "change");
+        out.emit(&summary(0), || format!("{planned} planned, {unresolved}{left}; nothing was changed"))?;
         return Ok(ExitCode::from(NOT_ALLOWED));
     }
     if !conflicts.is_empty() {
-        return Err(CliError::Failed(format!("the files have {unresolved} with the ledger; nothing was changed")));
+        changes.retain(|change| change.is_revocation);
+        let done = match apply_all(out, changes).await? {
+            0 => "nothing was changed".to_owned(),
+            count => format!("nothing was changed except {}", counted(count, "revocation")),
+        };
+        return Err(CliError::Failed(format!("the files have {unresolved} with the ledger; {done}")));
     }
-    let first_removal = changes.iter().position(|change| change.item.action == Action::Remove);
+    apply_all(out, changes).await?;
+    out.emit(&summary(total), || format!("{} applied{left}", counted(total, "change")))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Applies changes in order until one fails, and returns their number.
+async fn apply_all(out: Out, changes: Vec<Change<'_>>) -> Result<u64, CliError> {
+    let total = changes.len() as u64;
     let mut remaining = changes.into_iter().enumerate();
     while let Some((applied, change)) = remaining.next() {
         let seq = change.step.await.inspect_err(|_| {
@@ -67,15 +86,11 @@ pub async fn run(context: &Context, args: ApplyArgs) -> Result<ExitCode, CliErro
                 warn(&format!("failed: {}", line(&change.item)));
                 remaining.by_ref().for_each(|(_, change)| warn(&format!("not applied: {}", line(&change.item))));
                 warn(&format!("{applied} of {total} changes were applied; fix the cause and repeat the command"));
-                if first_removal.is_some_and(|removal| applied < removal) {
-                    warn("removals come last, so none was applied; `assent credential revoke` works even at a quota");
-                }
             }
         })?;
         print(out, &change.item, Some(seq))?;
     }
-    out.emit(&summary(total), || format!("{} applied", counted(total, "change")))?;
-    Ok(ExitCode::SUCCESS)
+    Ok(total)
 }
 
 /// In a build without the policy compiler, only the node checks a policy.

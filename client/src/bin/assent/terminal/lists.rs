@@ -432,11 +432,13 @@ pub async fn kill_switches(context: &Context, args: ListArgs) -> Result<(), CliE
 pub async fn active_bundles(context: &Context, args: ListArgs) -> Result<(), CliError> {
     let args = args.among(&[])?;
     let row = |one: v1::ActiveBundleInfo| {
-        let hash = hex::encode(&one.bundle_hash);
-        Row { value: json!({"environment": one.environment, "bundle": hash}), cells: vec![one.environment, hash] }
+        let (hash, runtime) = (hex::encode(&one.bundle_hash), hex::encode(&one.runtime_hash));
+        let runtime_rules = Some(&runtime).filter(|hash| !hash.is_empty());
+        let value = json!({"environment": one.environment, "bundle": hash, "runtime_rules": runtime_rules});
+        Row { value, cells: vec![one.environment, hash, runtime] }
     };
     let rows = |page: v1::ActiveBundlesResponse| (page.bundles.into_iter().map(row).collect(), page.next_after);
-    show(context, args, &["ENVIRONMENT", "BUNDLE"], Client::active_bundles, rows).await
+    show(context, args, &["ENVIRONMENT", "BUNDLE", "RUNTIME RULES"], Client::active_bundles, rows).await
 }
 
 /// Signals that still hold.
