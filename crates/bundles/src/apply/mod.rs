@@ -17,6 +17,8 @@ mod quotas;
 mod retention;
 mod tenants;
 
+use assent_sdk::ClientError;
+
 pub use documents::Declaration;
 pub use error::ApplyError;
 pub use issuers::mapping_text;
@@ -42,10 +44,14 @@ pub async fn plan<'a>(ledger: Ledger<'a>, declared: &'a Declaration, prunes: boo
     tenants::plan(&mut plan, &declared.tenants, declared.is_complete).await?;
     // A revocation must not wait for a change that may fail. What is pruned must be replaced first, and once the caller's own
     // credential has ended, nothing else can be applied.
-    let caller = ledger.client.whoami(ledger.deadline()).await;
+    let caller = match ledger.client.whoami(ledger.deadline()).await {
+        // An older node lacks the method.
+        Err(ClientError::Refused { .. }) => None,
+        caller => Some(caller?),
+    };
     for change in &mut plan.changes {
         // After a conflict, the caller needs its credential to repeat the command.
-        change.is_revocation &= caller.as_ref().is_ok_and(|caller| !change.item.concerns(caller));
+        change.is_revocation &= caller.as_ref().is_some_and(|caller| !change.item.concerns(caller));
     }
     let caller = caller.unwrap_or_default();
     plan.changes.sort_by_key(|change| {
