@@ -6,6 +6,6 @@ mod said;
 mod view;
 
 pub(crate) use reliance::{FactsPayload, Read};
-pub(crate) use result::result_of;
+pub(crate) use result::{is_stand_in, result_of};
 pub(crate) use said::occurs;
 pub(crate) use view::{FactView, Lookup};

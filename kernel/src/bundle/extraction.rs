@@ -80,7 +80,7 @@ impl<'b> Extraction<'b> {
     /// Whether a fact only lists the keys that look-ups select. With a value, `when` may be there to skip errors, and a write's row must
     /// outlast a stale result.
     pub(crate) fn is_selection(&self, fact: &str) -> bool {
-        self.facts.tables.get(fact).is_some_and(|fact| !fact.has_writes && !fact.has_values)
+        self.facts.tables.get(fact).is_some_and(|fact| fact.has_keys_of_reads && !fact.has_values)
     }
 
     /// The clauses that remember a fact.

@@ -15,7 +15,7 @@ use crate::event::{
     BundleActivated, END_USER_ROLE, Event, INPUT_ROLE, OUTPUT_REDACTED_ROLE, OUTPUT_ROLE, REPLACEMENT_ROLE, RunStep,
     STEP_ROLE, ToolResponse,
 };
-use crate::facts::FactView;
+use crate::facts::{FactView, is_stand_in};
 use crate::limits::{FACT_LIFE_MICROS, NAME_BYTES_MAX, USER_INPUT_BYTES_MAX};
 use crate::state::keys::facts::{FactDefinition, FactRow, ITEM_BYTES, RunningCall, UserMessage};
 use crate::state::keys::{FactDefinitionsRecord, FactsRecord, OutstandingRecord};
@@ -72,7 +72,9 @@ pub(super) fn ended(
         _ => Completion::NotObserved,
     };
     // The agent has seen only the redacted form.
-    let output = response.and_then(|(event, _)| event.payload(OUTPUT_REDACTED_ROLE).or(event.payload(OUTPUT_ROLE)));
+    let payload = |role: &str| response?.0.payloads.iter().find(|payload| payload.role == role);
+    let output = payload(OUTPUT_REDACTED_ROLE).or(payload(OUTPUT_ROLE));
+    let output = output.filter(|output| !is_stand_in(&output.content_type)).map(|output| output.bytes.as_slice());
     let extraction = extraction(&bundle, call, output.filter(|_| status == Completion::Success));
     let Some(extraction) = extraction else { return ResultUsage::default() };
     if extraction.has_clauses() {

@@ -14,7 +14,7 @@ pub(crate) fn result_of(output: &[u8]) -> Option<Value> {
         return None;
     }
     match parse(output) {
-        Ok(Value::Object(members)) if is_stand_in(&members) => None,
+        Ok(Value::Object(members)) if is_digest(&members) => None,
         Ok(Value::Object(members)) if is_mcp(&members) => of_mcp(members),
         Ok(Value::Object(mut members)) if is_http(&members) => of_json(members.remove("body")?),
         Ok(value) => of_json(value),
@@ -26,10 +26,15 @@ fn has_only(members: &Object, names: &[&str]) -> bool {
     members.iter().all(|(name, _)| names.contains(&name))
 }
 
-/// Whether a guard has recorded this in place of a result that is too large, or is not JSON.
-fn is_stand_in(members: &Object) -> bool {
-    let has_exactly = |names: &[&str]| has_only(members, names) && names.iter().all(|name| members.get(name).is_some());
-    has_exactly(&["bytes", "sha256"]) || has_exactly(&["python"])
+/// Whether an SDK has marked an output as recorded in place of a result that is too large, or is not JSON.
+pub(crate) fn is_stand_in(content_type: &str) -> bool {
+    content_type.split(';').any(|parameter| matches!(parameter.trim(), "lost=json" | "lost=size"))
+}
+
+/// The Rust guard records the digest of a large result without such a mark.
+fn is_digest(members: &Object) -> bool {
+    let names = ["bytes", "sha256"];
+    has_only(members, &names) && names.iter().all(|name| members.get(name).is_some())
 }
 
 fn is_mcp(members: &Object) -> bool {

@@ -1,5 +1,6 @@
 //! A row must not stay known once a later result or a write may have made it untrue, and its record must confirm no guess.
 
+use assent_kernel::command::Complete;
 use assent_kernel::command::Completion::Success;
 use assent_kernel::event::OUTPUT_ROLE;
 use assent_kernel::reason::ReasonCode::FactMissing;
@@ -52,6 +53,7 @@ fn an_error_or_a_failed_write_that_when_excludes_lifts_no_denial() {
         ("", "key: args.id, when: result.ok"),
         ("", "key: result.id, when: result.ok"),
         ("category: read, ", "key: args.id, when: result.ok"),
+        ("category: read, ", "each: '[args.id]', key: item, when: result.ok"),
         ("category: read, ", "key: result.id, when: result.ok, value: result.ok"),
     ] {
         let source = format!(
@@ -103,17 +105,27 @@ fn a_result_whose_key_cannot_be_read_outdates_every_row() {
         DESK.replace("{fact: order, key: result.id,", r#"{fact: order, when: '"id" in result', key: result.id,"#);
     let large = CANCELLED.replace("cancelled", &"x".repeat(300 << 10));
     let (error, digest) = (r#"{"error":"not found"}"#, r#"{"sha256":"00","bytes":2000000}"#);
-    for (source, result, is_missing) in [
-        (DESK, error, true),
-        (&guarded, error, false),
-        (&guarded, &large, true),
-        (&guarded, digest, true),
-        (&guarded, r#"{"python":"Order(...)"}"#, true),
-    ] {
+    for (source, result, is_missing) in
+        [(DESK, error, true), (&guarded, error, false), (&guarded, &large, true), (&guarded, digest, true)]
+    {
         let mut world = world_at(13, source);
         look_up(&mut world, PENDING);
         look_up(&mut world, result);
         assert_eq!(codes(&mut world, cancel()).contains(&FactMissing), is_missing, "{result:.40}");
+    }
+}
+
+#[test]
+fn what_an_sdk_records_in_place_of_a_result_is_no_error_that_when_excludes() {
+    let when = r#"{fact: order, when: 'type(result) == "object"', key: result.id,"#;
+    for (content_type, expected) in [("application/json", Allow), ("application/json; lost=json", Deny)] {
+        let mut world = world_at(13, &DESK.replace("{fact: order, key: result.id,", when));
+        look_up(&mut world, PENDING);
+        let ticket = start(&mut world, call("get_order", "{}"));
+        let outcome = ticket.outcome(Success, r#""[object Object]""#);
+        ticket.report(&mut world, Complete { content_type: content_type.into(), ..outcome });
+        assert_eq!(verdict(&mut world, cancel()), expected);
+        replays(&world);
     }
 }
 
