@@ -57,6 +57,7 @@ const SHAPES: &[(&str, Shape)] = &[
     ("request_salt", Shape::Hex),
     ("retirement", Shape::Text),
     ("root", Shape::Hex),
+    ("runtime_hash", Shape::Hex),
     ("salt", Shape::Hex),
     ("signature", Shape::Hex),
     ("source", Shape::Text),
