@@ -240,12 +240,14 @@ impl Lost {
         let is_conditioned = |subject: &String, tool: &String| {
             self.conditioned.contains(&(recorded.entry.tenant.clone(), subject.clone(), tool.clone()))
         };
-        let (decision, run) = match (&recorded.body, &recorded.entry.run_id) {
-            (Some(EventBody::Decision(decision)), Some(run)) => (decision, run),
-            (Some(EventBody::ApprovalRequested(asked)), _) => return is_conditioned(&asked.subject, &asked.tool),
-            (Some(EventBody::ApprovalVoid(void)), _) => return self.approvals.contains(&void.approval),
-            (Some(EventBody::HitlDecision(vote)), _) => return self.approvals.contains(&vote.approval),
-            (Some(EventBody::MemoryAccess(access)), _) => {
+        // A call that a kill switch stops has no run, but can name its approval.
+        let run = (recorded.entry.tenant.clone(), recorded.entry.run_id.clone().unwrap_or_default());
+        let decision = match &recorded.body {
+            Some(EventBody::Decision(decision)) => decision,
+            Some(EventBody::ApprovalRequested(asked)) => return is_conditioned(&asked.subject, &asked.tool),
+            Some(EventBody::ApprovalVoid(void)) => return self.approvals.contains(&void.approval),
+            Some(EventBody::HitlDecision(vote)) => return self.approvals.contains(&vote.approval),
+            Some(EventBody::MemoryAccess(access)) => {
                 return self.namespaces.contains(&(recorded.entry.tenant.clone(), access.namespace.clone()));
             }
             _ => return false,
@@ -257,8 +259,8 @@ impl Lost {
         approvals.any(|approval| self.approvals.contains(approval))
             || (effects.approval.is_some()
                 && decision.subject.as_ref().is_some_and(|subject| is_conditioned(subject, &decision.tool)))
-            || (effects.resumes.is_some() && self.terms.contains(&(recorded.entry.tenant.clone(), run.clone())))
-            || (is_loop && self.results.contains(&(recorded.entry.tenant.clone(), run.clone())))
+            || (effects.resumes.is_some() && self.terms.contains(&run))
+            || (is_loop && self.results.contains(&run))
     }
 
     /// The earlier decision that an approved decision or the end of its approval invalidates. The state finds it through the approval's call, which may be gone.
