@@ -5,8 +5,9 @@
 use assent_ledger::hash::sha256;
 use assent_ledger::ids::{TenantId, Time};
 
-use crate::bundle::{Budget, CounterTerms};
-use crate::charge::{RUN_HOLDER, Scope, Unit, budget_key};
+use crate::accumulator::{self, DAY_MICROS};
+use crate::bundle::{Budget, ContractCap, CounterTerms, Per};
+use crate::charge::{Period, RUN_HOLDER, Scope, Unit, budget_key};
 use crate::codec::{Text, record};
 use crate::limits::{COUNTER_KEY_BYTES_MAX, COUNTER_SHARDS, NAME_BYTES_MAX, TEXT_BYTES_MAX};
 use crate::state::keys::counters::Amount;
@@ -86,7 +87,7 @@ pub struct BudgetStatus {
     /// Its window, such as `day (Europe/Berlin)` or `rolling 24h`.
     pub window: String,
     /// Its limit.
-    pub limit: u64,
+    pub limit: String,
     /// What is spent or reserved; `None` if the query lacks a part that the budget needs.
     pub used: Option<String>,
     /// The limit less `used`, at least 0.
@@ -95,7 +96,7 @@ pub struct BudgetStatus {
     pub next_release: Option<Time>,
 }
 
-/// The budgets of an environment's active bundle, in the order written; `None` if no bundle is active.
+/// The budgets of an environment's active bundle and then its contract's caps, in the order written; `None` if no bundle is active.
 pub fn budget_status(
     state: &impl StateRead,
     (tenant, environment): (&TenantId, &str),
@@ -113,13 +114,44 @@ pub fn budget_status(
             key: terms.and_then(|terms| terms.key_source()).map(str::to_owned),
             measure: amount.unwrap_or(budget.unit.name()).to_owned(),
             window: terms.map_or(budget.period.name(), |terms| &terms.window_text).to_owned(),
-            limit: budget.limit,
+            limit: budget.limit.to_string(),
             used: used.map(|used| used.to_string()),
             left: used.map(|used| Amount::whole(budget.limit).minus(used).to_string()),
             next_release: next_release.flatten(),
         }
     };
-    Some(bundle.budgets().iter().map(status).collect())
+    let caps = bundle.contract_caps().map(|cap| cap_status(state, (tenant, environment), &cap, query, now));
+    Some(bundle.budgets().iter().map(status).chain(caps).collect())
+}
+
+fn cap_status(
+    state: &impl StateRead,
+    (tenant, environment): (&TenantId, &str),
+    cap: &ContractCap<'_>,
+    query: &BudgetQuery,
+    now: Time,
+) -> BudgetStatus {
+    let (scope, period, holder) = match cap.per {
+        Per::Run => (Scope::Run, Period::Run, &query.run_id),
+        Per::Day => (Scope::Principal, Period::Day, &query.subject),
+    };
+    let used = holder.as_deref().map(|holder| {
+        let counted = accumulator::Scope { tenant, environment, run_id: holder, subject: holder, now };
+        cap.used(counted.read(state, cap.key, cap.per, None))
+    });
+    let (spent, returned) = used.as_ref().map(|used| (Amount::of(used), Amount::of(&used.negated()))).unzip();
+    let midnight = Time((now.0 / DAY_MICROS + 1).saturating_mul(DAY_MICROS));
+    BudgetStatus {
+        id: cap.id.to_owned(),
+        scope,
+        key: None,
+        measure: cap.measure(),
+        window: period.name().to_owned(),
+        limit: cap.limit.to_string(),
+        used: spent.map(|spent| spent.to_string()),
+        left: spent.zip(returned).map(|(spent, returned)| cap.limit.plus(returned).minus(spent).to_string()),
+        next_release: spent.filter(|spent| spent.0 > 0 && cap.per == Per::Day).map(|_| midnight),
+    }
 }
 
 fn usage(

@@ -5,9 +5,11 @@ use std::sync::Arc;
 
 use assent_ledger::hash::{Hash, sha256};
 
+use super::compiled::CompiledBundle;
 use super::condition::{NumberTest, Order};
+use super::contract::{Strength, Test};
 use super::error::{BundleErrorKind, Diagnostics};
-use super::facts::Facts;
+use super::facts::{Accumulated, Facts};
 use super::fields::{Fields, number, one_of, text};
 use super::limits::DISTINCT_MAX;
 use super::outcome::{Accumulate, Addend, Per};
@@ -15,6 +17,7 @@ use super::select::Selector;
 use super::source::Node;
 use super::words;
 use super::work::Work;
+use crate::state::keys::counters::Amount;
 use crate::state::keys::{CountedKind, ValueDigest};
 use crate::value::{Number, Object, Value};
 
@@ -104,6 +107,19 @@ impl Across {
         })
     }
 
+    /// The most that it permits, if it is a cap.
+    fn limit(&self) -> Option<Amount> {
+        let step = if self.quantity == Quantity::Sum { Amount(1) } else { Amount::whole(1) };
+        let bound = Amount::of(&self.test.bound);
+        let limit = match self.test.order {
+            Order::LessOrEqual => bound,
+            Order::Less => bound.minus(Amount(1)),
+            _ => return None,
+        };
+        let limit = if self.quantity == Quantity::Distinct { limit.min(Amount::whole(DISTINCT_MAX)) } else { limit };
+        Some(Amount(limit.0 - limit.0 % step.0))
+    }
+
     /// Whether a predicate's mapping is one across steps.
     pub(super) fn is_meant(fields: &Fields<'_>) -> bool {
         ["sum", "count", "distinct"].iter().any(|key| fields.get(key).is_some())
@@ -175,6 +191,48 @@ impl Across {
         let values = if self.quantity == Quantity::Distinct { self.told_apart } else { 0 };
         let values = usize::try_from(values).unwrap_or(usize::MAX).saturating_mul(size_of::<ValueDigest>());
         (self.per == Per::Run).then_some((&self.key, move |name| kind.item_bytes(name).saturating_add(values)))
+    }
+}
+
+/// A cap that a contract sets, which is another spelling of a budget.
+pub(crate) struct ContractCap<'b> {
+    pub(crate) id: &'b str,
+    pub(crate) key: &'b str,
+    pub(crate) per: Per,
+    pub(crate) limit: Amount,
+    across: &'b Across,
+}
+
+impl ContractCap<'_> {
+    /// What it counts, in a budget's terms.
+    pub(crate) fn measure(&self) -> String {
+        match (self.across.quantity, &self.across.selector) {
+            (Quantity::Sum, Some(selector)) => format!("sum of {selector}"),
+            (Quantity::Distinct, Some(selector)) => format!("distinct {selector}"),
+            _ => "calls".to_owned(),
+        }
+    }
+
+    /// What is used of it, which a net sum can make negative.
+    pub(crate) fn used(&self, counted: Accumulated) -> Number {
+        match self.across.quantity {
+            Quantity::Sum => counted.sum,
+            Quantity::Count => Number::from_u64(counted.count),
+            Quantity::Distinct => Number::from_u64(counted.distinct),
+        }
+    }
+}
+
+impl CompiledBundle {
+    /// The caps of the hard contract rules that it enforces, in the order written.
+    pub(crate) fn contract_caps(&self) -> impl Iterator<Item = ContractCap<'_>> {
+        let enforced = self.contracts.iter().filter(|rule| rule.strength == Strength::Hard && !rule.shadow);
+        enforced.flat_map(|rule| {
+            rule.predicates.iter().filter_map(|predicate| {
+                let Test::Across(across) = &predicate.test else { return None };
+                Some(ContractCap { id: &rule.id, key: &across.key, per: across.per, limit: across.limit()?, across })
+            })
+        })
     }
 }
 

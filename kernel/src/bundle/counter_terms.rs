@@ -164,7 +164,7 @@ impl CounterTerms {
                 .ok_or((ReasonCode::BudgetExceeded, "key"))
         });
         let amount = self.amount.as_ref().map(|amount| match value(amount, "amount")? {
-            Value::Number(amount) => Ok(Amount(amount.ceil_scaled(Amount::DECIMALS))),
+            Value::Number(amount) => Ok(Amount::of(&amount)),
             _ => Err((ReasonCode::BudgetExceeded, "amount")),
         });
         Ok((key.transpose()?.unwrap_or_default(), amount.transpose()?))

@@ -77,12 +77,6 @@ impl<'b> Extraction<'b> {
         clauses.filter_map(|clause| clause.key.as_ref()).any(|key| self.key_of_arguments(key).is_none())
     }
 
-    /// Whether a fact only lists the keys that look-ups select. With a value, `when` may be there to skip errors, and a write's row must
-    /// outlast a stale result.
-    pub(crate) fn is_selection(&self, fact: &str) -> bool {
-        self.facts.tables.get(fact).is_some_and(|fact| fact.has_keys_of_reads && !fact.has_values)
-    }
-
     /// The clauses that remember a fact.
     pub(crate) fn remembering(&self, fact: &str) -> impl Iterator<Item = &'b Remember> {
         self.tool.facts.remember.iter().filter(move |clause| *clause.fact == *fact)

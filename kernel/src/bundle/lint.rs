@@ -1,6 +1,6 @@
 //! What loads but probably does not mean what it says.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::cel::{Cel, Rows};
 use super::compiled::CompiledBundle;
@@ -32,6 +32,7 @@ pub(super) fn lint(bundle: &CompiledBundle, d: &mut Diagnostics) {
     }
     unreachable(bundle, d);
     fact_members(bundle, d);
+    limit_arguments(bundle, &tools, d);
     super::lint_limits::lint(bundle, d);
 }
 
@@ -151,6 +152,25 @@ fn condition_arguments(rule: &Rule, concerned: &[&&Tool], d: &mut Diagnostics) {
             let effect =
                 format!("the condition of `{}` fails and denies the call; test has(args.{argument}) first", rule.id);
             d.lint(rule.at, LintKind::UndeclaredArgument, undeclared(tool, argument, &effect));
+        }
+    }
+}
+
+/// The same for the expressions of budgets and of a tool's clauses.
+fn limit_arguments(bundle: &CompiledBundle, tools: &[&Tool], d: &mut Diagnostics) {
+    for budget in &bundle.budgets {
+        for argument in budget.expressions().flat_map(Cel::arguments) {
+            if let Some(tool) = tools.iter().find(|tool| budget.concerns(tool) && tool.requires(argument).is_none()) {
+                let effect = format!("the budget `{}` denies its calls; check the spelling or add `match`", budget.id);
+                d.lint(budget.at(), LintKind::UndeclaredArgument, undeclared(tool, argument, &effect));
+            }
+        }
+    }
+    for tool in tools {
+        let arguments: BTreeSet<&str> = tool.facts.expressions().flat_map(Cel::arguments).collect();
+        for argument in arguments.into_iter().filter(|argument| tool.requires(argument).is_none()) {
+            let effect = "its `remember`, `forget` or `usage` fails";
+            d.lint(tool.at, LintKind::UndeclaredArgument, undeclared(tool, argument, effect));
         }
     }
 }

@@ -90,8 +90,6 @@ pub(super) struct Definition {
     has_keys: bool,
     /// Whether a row can have another value than `true`.
     pub(super) has_values: bool,
-    /// Whether every clause is of a tool that is declared to only read, and takes its keys from the result.
-    pub(super) has_keys_of_reads: bool,
     /// The tools that an agent can be told to call for it. A write is none, or the agent would cancel an order to be compensated.
     pub(super) sources: Vec<Arc<str>>,
 }
@@ -250,7 +248,6 @@ impl BundleFacts {
                 digest: Hash::default(),
                 has_keys: clause.has_key,
                 has_values: false,
-                has_keys_of_reads: true,
                 sources: Vec::new(),
             };
             let table = facts.tables.entry(clause.fact.clone()).or_insert(new);
@@ -259,8 +256,6 @@ impl BundleFacts {
                 d.error(clause.at, BundleErrorKind::InvalidValue, message);
             }
             table.include(b"remember", tool, &clause.written);
-            let source = clause.each.as_ref().or(clause.key.as_ref());
-            table.has_keys_of_reads &= tool.category() == Some("read") && source.is_some_and(Cel::reads_result);
             table.has_values |= !matches!(clause.value, Remembered::Presence);
             if clause.is_lookup(tool) && table.sources.last() != Some(&tool.name) {
                 table.sources.push(tool.name.clone());

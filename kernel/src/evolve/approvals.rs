@@ -18,7 +18,7 @@ use crate::reason::ReasonCode;
 use crate::rules::Version;
 use crate::state::keys::{
     ApprovalDetailsRecord, ApprovalRecord, ApprovalStatus, DecidedRecord, DecisionStatusRecord, DecisionTerms,
-    PendingCall, PendingPayloadRecord, ReplacedDecision, Vote,
+    DerivedDetails, PendingCall, PendingPayloadRecord, ReplacedDecision, Vote,
 };
 use crate::state::{Record, StateKey, StateRead, StateWrite};
 use crate::verdict::Verdict;
@@ -71,7 +71,13 @@ pub(super) fn change_details(
 ) {
     let mut details = ApprovalDetailsRecord::of(state, tenant, id);
     change(&mut details);
-    state.put(StateKey::ApprovalDetails(tenant.clone(), id.to_owned()), Record::ApprovalDetails(details));
+    let key = StateKey::ApprovalDetails(tenant.clone(), id.to_owned());
+    if details.facts == Hash::default() {
+        details.derived = DerivedDetails::default();
+    } else {
+        details.derived.salt = state.salt(&key);
+    }
+    state.put(key, Record::ApprovalDetails(details));
 }
 
 pub(super) fn question_answered(
@@ -117,7 +123,7 @@ fn waits(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &Pol
     if let (Some(facts), Some(run_id)) = (event.payload(FACTS_ROLE).and_then(FactsPayload::read), &event.run_id) {
         let end_user = String::from_utf8_lossy(event.payload(END_USER_ROLE).unwrap_or_default());
         let digest = facts.digest(&FactView::of(state, tenant, (&body.environment, run_id), &end_user, at.time));
-        change_details(state, tenant, id, |details| (details.facts, details.exceeds.ids) = (digest, facts.exceeds));
+        change_details(state, tenant, id, |details| (details.facts, details.derived.exceeds) = (digest, facts.exceeds));
     }
     let expires = known.expires;
     let decision = if known.decision.is_empty() { at.event_id.clone() } else { known.decision.clone() };

@@ -76,23 +76,19 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
             }
             table.forgotten = table.forgotten.max(entry);
         }
-        if outcome.extraction.forgets_unknown_key(&name) {
+        let remembering: Vec<&RunningCall> = ended.iter().filter(|call| call.change != Change::Forgets).collect();
+        // A list that replaces every row has not found them gone if it fails.
+        let replaces = !remembering.is_empty() && forgets.iter().any(|(fact, key, _)| *fact == name && key.is_none());
+        if outcome.extraction.forgets_unknown_key(&name) || (replaces && outcome.status == Completion::Failure) {
             lose(table, entry);
         }
-        let remembering: Vec<&RunningCall> = ended.iter().filter(|call| call.change != Change::Forgets).collect();
         let clauses = outcome.extraction.remembering(&name).filter(|_| !remembering.is_empty());
         let are_read: Vec<bool> =
             clauses.filter_map(|clause| remember(table, view, outcome, (clause, &remembering), is_stale)).collect();
-        let omission = remembering.first().filter(|_| !are_read.is_empty()).map(|call| {
-            let is_read = !are_read.contains(&false);
-            // A key from the arguments is there even if the result is an error.
-            let names_keys = remembering.iter().all(|call| call.key.is_none());
-            Omission {
-                decision: call.decision,
-                is_unreadable: !is_read && outcome.status == Completion::Success,
-                removes: is_read && names_keys && !is_stale && outcome.extraction.is_selection(&name),
-                is_shared: view.has_keys(&name),
-            }
+        let omission = remembering.first().filter(|_| !are_read.is_empty()).map(|call| Omission {
+            decision: call.decision,
+            is_unreadable: are_read.contains(&false) && outcome.status == Completion::Success,
+            is_shared: view.has_keys(&name),
         });
         tables.push((table, omission));
     }
@@ -169,12 +165,11 @@ struct Omission {
     decision: Seq,
     /// Whether its result did not fit a clause. If the keys cannot be read either, it may name any row.
     is_unreadable: bool,
-    /// Whether its end user's rows become absent, and not unknown.
-    removes: bool,
     /// Whether the rows of other end users are about the same things.
     is_shared: bool,
 }
 
+/// Such a row becomes unknown and never absent, because `when` also excludes errors, and an error must not lift a denial.
 fn outdate(table: &mut FactTable, outcome: &CallOutcome<'_>, omission: Omission) {
     let (FactRow { entry, end_user, .. }, decision) = (&outcome.template, omission.decision);
     let is_earlier = |row: &FactRow| row.entry < *entry && (omission.is_shared || row.end_user == *end_user);
@@ -192,7 +187,6 @@ fn outdate(table: &mut FactTable, outcome: &CallOutcome<'_>, omission: Omission)
         is_earlier(row) && !is_confirmed && keys.as_ref().is_none_or(|keys| keys.contains(&row.key))
     };
     for row in table.rows.iter_mut().filter(|row| is_outdated(row)) {
-        row.is_excluded |= omission.removes && keys.is_some() && row.end_user == *end_user && row.updated() < decision;
         (row.value, row.changed, table.changed) = (None, *entry, *entry);
     }
     let Some(mut keys) = keys else {

@@ -30,10 +30,7 @@ pub(super) fn set(state: &mut impl StateWrite, tenant: &TenantId, id: &str, call
         // Both digests would confirm a guess about an erased call.
         let facts = if call.is_some() { known.facts } else { Hash::default() };
         if (known.call, known.facts) != (digest, facts) {
-            approvals::change_details(state, tenant, id, |details| {
-                (details.call, details.facts) = (digest, facts);
-                details.exceeds.ids.retain(|_| call.is_some());
-            });
+            approvals::change_details(state, tenant, id, |details| (details.call, details.facts) = (digest, facts));
         }
     }
     match call {

@@ -6,6 +6,8 @@ use assent_ledger::ids::Seq;
 use super::{FactView, Lookup};
 use crate::codec::Writer;
 use crate::event::{FACTS_ROLE, PayloadIntent};
+use crate::state::keys::ExceededBudget;
+use crate::state::keys::counters::Amount;
 use crate::value::{Number, Object, Value, parse_object};
 
 /// One thing that a policy has read.
@@ -26,7 +28,7 @@ pub(crate) struct FactsPayload {
     pub(crate) keeps_arguments: bool,
     pub(crate) relied_on: Vec<Read>,
     /// In an escalation: the budgets that approvers are asked to exceed.
-    pub(crate) exceeds: Vec<String>,
+    pub(crate) exceeds: Vec<ExceededBudget>,
 }
 
 impl Read {
@@ -82,7 +84,14 @@ impl FactsPayload {
 
     pub(crate) fn to_payload(&self) -> PayloadIntent {
         let reads = Value::Array(self.relied_on.iter().map(Read::to_value).collect());
-        let exceeds = Value::Array(self.exceeds.iter().cloned().map(Value::String).collect());
+        let shown = |budget: &ExceededBudget| {
+            Value::Object(object([
+                ("budget", Some(Value::String(budget.id.clone()))),
+                ("holder", (budget.holder > 0).then(|| Value::Number(Number::from_u64(budget.holder)))),
+                ("left", Some(Value::String(budget.left.to_string()))),
+            ]))
+        };
+        let exceeds = Value::Array(self.exceeds.iter().map(shown).collect());
         let members = [
             ("exceeds", Some(exceeds).filter(|_| !self.exceeds.is_empty())),
             ("keeps_arguments", self.keeps_arguments.then_some(Value::Bool(true))),
@@ -99,8 +108,14 @@ impl FactsPayload {
         let members = parse_object(bytes).ok()?;
         let Value::Array(reads) = members.get("relied_on")? else { return None };
         let keeps_arguments = members.get("keeps_arguments").is_some();
+        let shown = |item: &Value| {
+            let text = |name: &str| item.child(name).and_then(Value::as_str);
+            let holder = item.child("holder").and_then(Value::as_number).and_then(Number::whole).unwrap_or_default();
+            let left = Amount::of(&Number::parse(text("left")?).ok()?);
+            Some(ExceededBudget { id: text("budget")?.to_owned(), holder: holder.unsigned_abs(), left })
+        };
         let exceeds = match members.get("exceeds") {
-            Some(Value::Array(ids)) => ids.iter().filter_map(Value::as_str).map(str::to_owned).collect(),
+            Some(Value::Array(items)) => items.iter().filter_map(shown).collect(),
             _ => Vec::new(),
         };
         Some(FactsPayload { keeps_arguments, relied_on: reads.iter().map(Read::of_value).collect(), exceeds })

@@ -377,6 +377,7 @@ impl Record {
             Record::EndUsers(_) | Record::Facts(_) | Record::Counters(_) => true,
             Record::Outstanding(decision) => !decision.progress.payloads.is_empty(),
             Record::Approval(approval) => !approval.conditions.is_empty(),
+            Record::ApprovalDetails(details) => !details.derived.exceeds.is_empty(),
             Record::Lease(lease) => matches!(lease.constraints, LeaseConstraints::Json(_)),
             Record::Request(request) => request.decided.as_ref().is_some_and(has_params),
             Record::DecisionStatus(status) => status.replaced.as_ref().is_some_and(|later| has_params(&later.decided)),

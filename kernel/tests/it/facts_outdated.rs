@@ -1,9 +1,9 @@
 //! A row must not stay known once a later result or a write may have made it untrue, and its record must confirm no guess.
 
 use assent_kernel::command::Complete;
-use assent_kernel::command::Completion::Success;
+use assent_kernel::command::Completion::{Failure, Success, Suspended};
 use assent_kernel::event::OUTPUT_ROLE;
-use assent_kernel::reason::ReasonCode::FactMissing;
+use assent_kernel::reason::ReasonCode::{FactMissing, Resumed};
 use assent_kernel::state::Record;
 use assent_kernel::verdict::Verdict::{self, Allow, Deny};
 
@@ -53,6 +53,7 @@ fn an_error_or_a_failed_write_that_when_excludes_lifts_no_denial() {
         ("", "key: args.id, when: result.ok"),
         ("", "key: result.id, when: result.ok"),
         ("category: read, ", "key: args.id, when: result.ok"),
+        ("category: read, ", "key: result.id, when: result.ok"),
         ("category: read, ", "each: '[args.id]', key: item, when: result.ok"),
         ("category: read, ", "key: result.id, when: result.ok, value: result.ok"),
     ] {
@@ -81,7 +82,7 @@ fn a_write_that_when_excludes_withdraws_the_row_from_every_end_user() {
 }
 
 #[test]
-fn a_result_that_when_excludes_removes_the_row_that_it_names() {
+fn a_result_that_when_excludes_outdates_the_row_that_it_names() {
     let mut world = counting();
     let list = |world: &mut World, result: &str| perform(world, call("list_payees", "{}"), result);
     list(
@@ -93,9 +94,26 @@ fn a_result_that_when_excludes_removes_the_row_that_it_names() {
         r#"[{"iban":"DE01","trusted":false},{"iban":"DE02","trusted":true},{"iban":"DE02","trusted":false}]"#,
     );
     assert_eq!(["DE01", "DE02", "DE03"].map(|to| verdict(&mut world, pay(to)) == Allow), [false, true, true]);
-    assert_eq!(payees(&mut world, 2), Allow, "the excluded row is absent, and not unknown");
+    assert_eq!([2, 3].map(|count| payees(&mut world, count)), [Deny; 2]);
     list(&mut world, r#"[{"iban":"DE01","trusted":true}]"#);
     assert_eq!(verdict(&mut world, pay("DE01")), Allow);
+    replays(&world);
+}
+
+#[test]
+fn a_list_that_forgets_its_fact_replaces_every_row() {
+    let source = DESK.replace("name: list_payees,", "name: list_payees, forget: [{fact: payee}],");
+    let mut world = world_at(13, &source.replace("args.id == facts.customer", "args.id == size(facts.payee)"));
+    let list = |world: &mut World, result: &str| perform(world, call("list_payees", "{}"), result);
+    list(
+        &mut world,
+        r#"[{"iban":"DE01","trusted":true},{"iban":"DE02","trusted":true},{"iban":"DE03","trusted":true}]"#,
+    );
+    list(&mut world, r#"[{"iban":"DE01","trusted":false},{"iban":"DE02","trusted":true}]"#);
+    assert_eq!(["DE01", "DE02", "DE03"].map(|to| verdict(&mut world, pay(to)) == Allow), [false, true, false]);
+    assert_eq!(payees(&mut world, 1), Allow);
+    start(&mut world, call("list_payees", "{}")).finish(&mut world, Failure, "");
+    assert_eq!([0, 1].map(|count| payees(&mut world, count)), [Deny; 2], "a failed list is not an empty one");
     replays(&world);
 }
 
@@ -154,6 +172,19 @@ fn another_end_users_newer_result_outdates_a_row_unless_it_agrees() {
 }
 
 #[test]
+fn a_suspended_call_does_not_resume_while_a_newer_fact_forbids_it() {
+    let mut world = desk();
+    look_up(&mut world, PENDING);
+    start(&mut world, cancel()).finish(&mut world, Suspended, "");
+    start(&mut world, cancel()).finish(&mut world, Suspended, "");
+    look_up(&mut world, &PENDING.replace("pending", "shipped"));
+    assert_eq!(verdict(&mut world, cancel()), Deny);
+    look_up(&mut world, PENDING);
+    assert_eq!(codes(&mut world, cancel()), [Resumed]);
+    replays(&world);
+}
+
+#[test]
 fn a_write_without_a_value_overwrites_the_value_of_a_look_up() {
     let source = DESK
         .replace(
@@ -198,19 +229,22 @@ fn a_write_outdates_the_rows_of_other_end_users() {
 /// After an erasure, the state must not reveal the salts under which earlier seals were made.
 #[test]
 fn records_with_erasable_text_are_salted() {
-    let source = format!("{DESK}budgets: [{{id: cap, key: end_user, limit: 9, per: day, match: {{tool: refund}}}}]");
+    let source = format!("{DESK}budgets: [{{id: cap, key: end_user, limit: 1, per: day, exceeded: escalate}}]");
     let salts = |world: &World| -> Vec<Vec<u8>> {
         let salt = |record: &Record| match record {
             Record::Outstanding(call) => Some(call.progress.payloads.last()?.1.clone()),
-            Record::Facts(_) | Record::Counters(_) => Some(record.encode().last_chunk::<32>()?.to_vec()),
+            Record::Facts(_) | Record::Counters(_) | Record::ApprovalDetails(_) => {
+                Some(record.encode().last_chunk::<32>()?.to_vec())
+            }
             _ => None,
         };
         world.state.records().filter_map(|(_, record)| salt(record)).collect()
     };
     let mut world = world_at(13, &source);
     start(&mut world, for_user("ann", refund(5)));
+    assert_eq!(verdict(&mut world, for_user("ann", call("get_order", "{}"))), Verdict::Escalate);
     let before = salts(&world);
-    assert_eq!(before.iter().collect::<std::collections::BTreeSet<_>>().len(), 3);
+    assert_eq!(before.iter().collect::<std::collections::BTreeSet<_>>().len(), 4);
     assert!(before.iter().all(|salt| salt.len() == 32 && *salt != [0; 32]));
     erase_all(&mut world, assent_kernel::event::END_USER_ROLE);
     let stored = world.state.export();

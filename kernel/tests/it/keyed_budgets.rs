@@ -150,6 +150,53 @@ fn a_modification_exceeds_no_budget_that_its_approver_did_not_see() {
 }
 
 #[test]
+fn an_amount_that_was_lowered_to_fit_needs_a_new_approval_once_it_does_not() {
+    for (lowered, expected) in [("1000", Escalate), ("1000.5", Compute)] {
+        let mut world = under(&format!("{DAILY}, exceeded: escalate"));
+        let waiting = request(&mut world, refund("ann", "2000")).decision;
+        vote(&mut world, &waiting, ApprovalAction::Modify(format!(r#"{{"amount":{lowered}}}"#).into_bytes()));
+        perform(&mut world, refund("ann", "200"), "{}");
+        world.through_snapshot();
+        assert_eq!(verdict(&mut world, refund("ann", "2000")), expected);
+        replays(&world);
+    }
+}
+
+#[test]
+fn the_caps_of_a_contract_are_listed_as_budgets() {
+    let caps = [
+        "sum: amount, per: day, op: '<=', value: 100.5",
+        "sum: amount, per: run, op: '<', value: 50, negative: subtract",
+        "count: '*', per: day, op: '<', value: 5",
+        "distinct: amount, per: run, op: '<=', value: 2.5",
+        "count: '*', per: run, op: '>', value: 0",
+    ];
+    let contract = format!("contract: [{{id: old, tools: [refund], require: [{{{}}}]}}]\nrules:", caps.join("}, {"));
+    let mut world = world_at(13, &source(DAILY).replace("rules:", &contract));
+    ["20", "-30"].iter().for_each(|amount| perform(&mut world, refund("ann", amount), "{}"));
+    let listed = |subject: &str| {
+        let mut query = BudgetQuery::default();
+        (query.subject, query.run_id) = (Some(subject.into()), (subject == "agent-1").then(|| "run-1".into()));
+        let all = budget_status(&world.state, (&tenant("acme"), "prod"), &query, Time(world.clock)).unwrap();
+        let line = |cap: &BudgetStatus| {
+            format!("{} per {}: {} of {}", cap.measure, cap.window, cap.left.as_deref().unwrap_or("?"), cap.limit)
+        };
+        all[1..].iter().map(line).collect::<Vec<_>>()
+    };
+    let expected = [
+        "sum of amount per day: 80.5 of 100.5",
+        "sum of amount per run: 59.999999 of 49.999999",
+        "calls per day: 2 of 4",
+        "distinct amount per run: 0 of 2",
+    ];
+    assert_eq!(listed("agent-1"), expected);
+    assert_eq!(
+        listed("agent-2")[..2],
+        ["sum of amount per day: 100.5 of 100.5", "sum of amount per run: ? of 49.999999"]
+    );
+}
+
+#[test]
 fn a_change_of_exceeded_keeps_the_counter() {
     for plain in ["limit: 2, per: day", "limit: 2, per: run"] {
         let mut world = under(plain);
@@ -273,6 +320,10 @@ fn lint_finds_uncapped_keys_and_uncharged_budgets() {
     assert_eq!(kinds(&source(DAILY)), [LintKind::CallerControlled]);
     assert_eq!(kinds(&source(&format!("{DAILY}}}, {{id: all, amount: args.amount, limit: 9000, per: day"))), []);
     assert_eq!(kinds(&source("key: subject, limit: 5, per: day")), []);
+    let typed = "[{name: refund, inputs: {amount: {type: number}}, remember: [{fact: paid, key: args.amount}]}]";
+    let typed = source("amount: args.amount, limit: 5").replace("[refund]", typed);
+    assert_eq!(kinds(&typed), []);
+    assert_eq!(kinds(&typed.replace("args.amount", "args.amuont")), [LintKind::UndeclaredArgument; 2]);
     let tokens = source("unit: tokens, limit: 5");
     assert_eq!(kinds(&tokens), [LintKind::MatchesNoTool]);
     assert_eq!(kinds(&tokens.replace("[refund]", "[{name: refund, usage: reported}]")), []);

@@ -35,7 +35,7 @@ fn info(status: BudgetStatus) -> BudgetInfo {
         key_expression: status.key.unwrap_or_default(),
         measure: status.measure,
         window: status.window,
-        limit: status.limit.to_string(),
+        limit: status.limit,
         used: status.used.unwrap_or_default(),
         left: status.left.unwrap_or_default(),
         next_release: status.next_release.map(|time| time.to_string()).unwrap_or_default(),

@@ -26,6 +26,9 @@ const SELECTORS = [
 /** @param {string} value */
 const code = value => html`<${Text} value=${value} mono />`;
 
+/** One contract rule can set several caps. @param {Budget} budget */
+const rowKey = ({ id, measure, window, limit }) => [id, measure, window, limit].join();
+
 /** @param {Budget} budget */
 function needs(budget) {
   const labels = SELECTORS.filter(({ isNeeded }) => isNeeded(budget)).map(({ label }) => label.toLowerCase());
@@ -77,7 +80,7 @@ export function Budgets({ policy: { environment, active } }) {
       <div class="grid">${fields}</div>
       <div class="row"><${Button} type="submit" busy=${load.busy}>Show what is left<//></div>
       <${ErrorNotice} error=${load.error} />
-      <${Table} label="Budgets" rows=${rows} rowKey=${(/** @type {Budget} */ { id }) => id} columns=${COLUMNS} />
+      <${Table} label="Budgets" rows=${rows} rowKey=${rowKey} columns=${COLUMNS} />
     </form>
   <//>`;
 }

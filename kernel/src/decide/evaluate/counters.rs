@@ -12,8 +12,8 @@ use crate::denial::BUDGET_REASON;
 use crate::limits::BUDGETS_PER_CALL_MAX;
 use crate::reason::ReasonCode;
 use crate::state::StateRead;
-use crate::state::keys::ApprovalDetailsRecord;
 use crate::state::keys::counters::Amount;
+use crate::state::keys::{ApprovalDetailsRecord, ExceededBudget};
 use crate::value::parse_object;
 use crate::verdict::Verdict;
 
@@ -23,20 +23,39 @@ struct Findings {
     charges: Vec<CounterCharge>,
     denials: Vec<ReasonCode>,
     approval: Option<ApprovalNeed>,
-    /// The ids of the budgets that need the approval.
-    exceeded: Vec<String>,
+    /// The budgets that need the approval, once for each holder.
+    exceeded: Vec<Claim>,
     reasons: Vec<String>,
 }
 
-/// Charges the call of `tool` to its subject and to those of `chain`, and denies or escalates it if a budget does not suffice. Returns the ids
-/// of the budgets that escalate it.
+/// What a call needs of a budget.
+struct Claim {
+    budget: ExceededBudget,
+    amount: Amount,
+    is_estimate: bool,
+}
+
+impl Claim {
+    /// A caller's estimate of 0 does not pass a budget that is used up.
+    fn exceeds(&self, left: Amount) -> bool {
+        self.amount > left || (left.0 == 0 && self.is_estimate)
+    }
+
+    /// An approver who lowers an amount until it fits has not agreed to exceed the budget.
+    fn is_covered_by(&self, shown: &ExceededBudget) -> bool {
+        (&shown.id, shown.holder) == (&self.budget.id, self.budget.holder) && self.exceeds(shown.left)
+    }
+}
+
+/// Charges the call of `tool` to its subject and to those of `chain`, and denies or escalates it if a budget does not suffice. Returns the
+/// budgets that escalate it.
 pub(super) fn charge<S: StateRead>(
     ctx: &Context<'_, S>,
     asked: &CallRequest<'_>,
     called: &CheckedCall<'_>,
     (tool, chain): (&Tool, &[String]),
     judged: &mut Judgement,
-) -> Vec<String> {
+) -> Vec<ExceededBudget> {
     let mut budgets =
         called.bundle.budgets_of(tool).filter_map(|budget| Some((budget, budget.counter_terms()?))).peekable();
     if budgets.peek().is_none() || asked.is_charged() || judged.effective() == Verdict::Deny {
@@ -64,11 +83,10 @@ pub(super) fn charge<S: StateRead>(
     judged.outcome.reasons.extend(found.reasons.into_iter().take(3));
     found.denials.into_iter().for_each(|code| against(&mut judged.outcome, code));
     called.work.knowledge.advise((called.bundle, tool), &[ReasonCode::FactMissing], &mut judged.outcome);
-    found.exceeded.dedup();
     if let Some(need) = found.approval.filter(|_| judged.outcome.verdict != Verdict::Deny) {
         escalate(ctx, asked, called, (need, &found.exceeded), judged);
     }
-    found.exceeded
+    found.exceeded.into_iter().map(|claim| claim.budget).take(BUDGETS_PER_CALL_MAX).collect()
 }
 
 /// A call that is being charged.
@@ -114,7 +132,7 @@ impl<S: StateRead> Charging<'_, S> {
             Amount::whole(budget.unit.of(estimate(self.asked.evaluate.context.usage, self.call.tool)))
         });
         let (state, now, tenant) = (self.ctx.state, self.ctx.now, &self.asked.caller.tenant);
-        for holder in holders {
+        for (position, holder) in (0..).zip(holders) {
             let place = (tenant, self.asked.evaluate.environment.as_str());
             let record = budget.own_counters().map(|terms| record_text(state, place, (budget, terms), (&holder, &key)));
             let (admits, used) = match &record {
@@ -129,15 +147,16 @@ impl<S: StateRead> Charging<'_, S> {
                 continue;
             }
             let left = Amount::whole(self.judged.shares.of_budget(budget.limit)).minus(used);
-            // A caller's estimate of 0 does not pass a budget that is used up.
-            if amount > left || (left.0 == 0 && unit.is_some()) {
+            let shown = ExceededBudget { id: budget.id.to_string(), holder: position, left };
+            let claim = Claim { budget: shown, amount, is_estimate: unit.is_some() };
+            if claim.exceeds(left) {
                 let (limit, window) = (budget.limit, &terms.window_text);
                 found
                     .reasons
                     .push(reason(&format!("has {left} left of {limit} per {window}, and this call needs {amount}")));
                 match terms.approval.clone() {
                     Some(need) => {
-                        found.exceeded.push(budget.id.to_string());
+                        found.exceeded.push(claim);
                         found.approval = found.approval.take().into_iter().chain([need]).reduce(ApprovalNeed::and)
                     }
                     None => found.denials.push(ReasonCode::BudgetExceeded),
@@ -155,7 +174,7 @@ fn escalate<S: StateRead>(
     ctx: &Context<'_, S>,
     asked: &CallRequest<'_>,
     called: &CheckedCall<'_>,
-    (mut need, exceeded): (ApprovalNeed, &[String]),
+    (mut need, exceeded): (ApprovalNeed, &[Claim]),
     judged: &mut Judgement,
 ) {
     let outcome = &mut judged.outcome;
@@ -163,8 +182,8 @@ fn escalate<S: StateRead>(
     let need = outcome.approval.take().into_iter().chain(outcome.granted.take()).fold(need, ApprovalNeed::and);
     let needs_signatures = called.bundle.demands_signatures_for_all();
     let has_shown_all = |id| {
-        let shown = ApprovalDetailsRecord::of(ctx.state, &asked.caller.tenant, id).exceeds.ids;
-        exceeded.iter().all(|budget| shown.contains(budget))
+        let shown = ApprovalDetailsRecord::of(ctx.state, &asked.caller.tenant, id).derived.exceeds;
+        exceeded.iter().all(|claim| shown.iter().any(|shown| claim.is_covered_by(shown)))
     };
     let is_granted = asked.approved_by.is_some_and(|given| {
         given.granted.meets(&need) && (given.signed || !needs_signatures) && has_shown_all(given.approval)

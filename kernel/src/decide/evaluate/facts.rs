@@ -51,11 +51,19 @@ pub(in crate::decide) fn are_outdated(
     call: &OutstandingRecord,
     now: Time,
 ) -> bool {
-    if !call.progress.uses_facts || call.progress.suspensions > 0 {
+    call.progress.suspensions == 0 && have_changed(state, decision, call, now)
+}
+
+/// The same for any call. What a started call itself makes unknown is no change.
+pub(super) fn have_changed(state: &impl StateRead, decision: Seq, call: &OutstandingRecord, now: Time) -> bool {
+    if !call.progress.uses_facts {
         return false;
     }
     let end_user = String::from_utf8_lossy(call.progress.payload(END_USER_ROLE).unwrap_or_default());
-    let view = || FactView::of(state, &call.tenant, (&call.environment, &call.run_id), &end_user, now);
+    let view = || FactView {
+        own_call: Some(call.call_id().to_owned()),
+        ..FactView::of(state, &call.tenant, (&call.environment, &call.run_id), &end_user, now)
+    };
     call.progress.payload(FACTS_ROLE).and_then(FactsPayload::read).is_none_or(|facts| {
         let view = (!facts.relied_on.is_empty()).then(view);
         view.is_some_and(|view| !facts.relied_on.iter().all(|read| read.is_unchanged(&view, decision)))

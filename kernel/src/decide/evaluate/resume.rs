@@ -3,7 +3,7 @@
 use assent_ledger::ids::{Seq, Time};
 
 use super::judgement::{Judgement, ReplacementCall};
-use super::{called, identity, obligations, record, try_call};
+use super::{called, facts, identity, obligations, record, try_call};
 use crate::bundle::Outcome;
 use crate::command::{CallContext, Evaluate};
 use crate::decide::approvals::{is_forbidding, policy_hash};
@@ -90,8 +90,8 @@ fn find<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>) -> Option<(
     calls.into_iter().filter(|(digest, _)| *digest == call).find_map(|(_, seq)| {
         let found = ctx.state.get(&StateKey::Outstanding(seq.0))?;
         let Record::Outstanding(known) = &*found else { return None };
-        // An unchanged policy is not evaluated, because the call's own taint could deny it.
-        let needs_trial = known.progress.policy != Some(policy);
+        // An unchanged policy is not evaluated on unchanged facts, because the call's own taint could deny it.
+        let needs_trial = known.progress.policy != Some(policy) || facts::have_changed(ctx.state, seq, known, ctx.now);
         let resumes = known.progress.suspended_until.unwrap_or(known.expires) > ctx.now
             && is_same(asked, known)
             && may_continue(ctx, seq, known)

@@ -3,6 +3,7 @@
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId, Time};
 
+use super::counters::Amount;
 use super::recent_calls::CallDigest;
 use crate::codec::{Appended, Bytes, List, Pair, Plain, Text, record};
 use crate::limits::{
@@ -60,14 +61,26 @@ record! {
         pub call: Option<Hash>,
         /// The digest of the facts that its call's decision has relied on; zeros if that has no payload `facts`.
         pub facts: Hash as Appended,
-        /// The budgets that its approvers were asked to exceed. It must be empty without `facts`, which precedes it in the encoding.
-        pub(crate) exceeds: BudgetIds as Appended,
+        /// It must be the default without `facts`, which precedes it in the encoding.
+        pub(crate) derived: DerivedDetails as Appended,
     }
 
-    /// Ids of budgets.
+    /// What else an approval takes from the payload `facts`.
     #[derive(Debug, Clone, PartialEq, Eq, Default)]
-    pub(crate) struct BudgetIds {
-        pub(crate) ids: Vec<String> as List<Text<NAME_BYTES_MAX>, BUDGETS_PER_CALL_MAX>,
+    pub(crate) struct DerivedDetails {
+        /// The budgets that its approvers were asked to exceed.
+        pub(crate) exceeds: Vec<ExceededBudget> as List<Plain, BUDGETS_PER_CALL_MAX>,
+        /// See [`StateWrite::salt`](crate::state::StateWrite::salt).
+        pub(crate) salt: Hash,
+    }
+
+    /// A budget that a call would exceed.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub(crate) struct ExceededBudget {
+        pub(crate) id: String as Text<NAME_BYTES_MAX>,
+        /// Whose it is, counted from 0: a delegated call is charged to several subjects.
+        pub(crate) holder: u64,
+        pub(crate) left: Amount,
     }
 
     /// The end users who have an approval or a refusal of one call. It keeps their names, and digests of them, out of the state's keys.

@@ -7,6 +7,7 @@ use assent_ledger::ids::{Seq, Time};
 
 use crate::codec::{CodecError, Coded, List, Plain, Reader, Text, Writer, record};
 use crate::limits::{COUNTER_KEY_BYTES_MAX, COUNTER_SLOTS_MAX, SHARD_COUNTERS_MAX};
+use crate::value::Number;
 
 record! {
     /// The counters of one budget and holder whose keys fall into the same shard. No key, and no digest of one, is in a state key.
@@ -47,11 +48,16 @@ record! {
 pub(crate) struct Amount(pub(crate) u128);
 
 impl Amount {
-    pub(crate) const DECIMALS: i32 = 6;
+    const DECIMALS: i32 = 6;
     const ONE: u128 = 1_000_000;
 
     pub(crate) fn whole(units: u64) -> Amount {
         Amount(u128::from(units) * Amount::ONE)
+    }
+
+    /// Rounded up; 0 for a negative number.
+    pub(crate) fn of(number: &Number) -> Amount {
+        Amount(number.ceil_scaled(Amount::DECIMALS))
     }
 
     pub(crate) const fn plus(self, other: Amount) -> Amount {

@@ -17,8 +17,8 @@ use assent_kernel::verdict::Verdict;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, Time};
 
-use super::history::{APPROVERS, CONVERSATIONS, Conduct, Policy, Switch, Vote};
-use super::model::{Effect, Step};
+use super::history::{APPROVERS, CONVERSATIONS, Conduct, Policy, Switch, Terms, Vote};
+use super::state::{Effect, Origin, Step};
 use crate::support::*;
 
 pub const AGENT: &str = "agent-1";
@@ -28,6 +28,7 @@ pub const AGENT: &str = "agent-1";
 pub struct Execution {
     pub amount: i64,
     pub day: u64,
+    pub user: Option<&'static str>,
     pub may_have_paid: bool,
 }
 
@@ -35,6 +36,7 @@ pub struct Execution {
 #[derive(Default)]
 struct Handle {
     first: Option<Command>,
+    user: Option<&'static str>,
     approval: String,
     /// The payload whose erasure ends the approval.
     erasable: (Seq, Hash),
@@ -44,6 +46,7 @@ struct Handle {
 pub struct Driver {
     pub tenant: &'static str,
     version: u32,
+    terms: Terms,
     handles: BTreeMap<usize, Handle>,
     /// The amounts that decisions have put in the place of the agent's.
     replacements: BTreeMap<Seq, Vec<u8>>,
@@ -61,10 +64,11 @@ fn amount(inputs: &[u8]) -> Option<i64> {
 }
 
 impl Driver {
-    pub fn new(world: &mut World, of: &'static str, version: u32) -> Driver {
+    pub fn new(world: &mut World, of: &'static str, (version, terms): (u32, Terms)) -> Driver {
         let mut driver = Driver {
             tenant: of,
             version,
+            terms,
             handles: BTreeMap::new(),
             replacements: BTreeMap::new(),
             amounts: BTreeMap::new(),
@@ -93,16 +97,13 @@ impl Driver {
         let (tenant, justification) = (tenant(self.tenant), b"because".to_vec());
         let body = match step {
             Step::Call { origin, amount, conduct } => {
-                let mut asked = Evaluate { run_id: origin.run.clone(), inputs: inputs(*amount), ..call("refund", "") };
-                if self.version >= 13 {
-                    let (claimed, known) = (&mut asked.context.conversation, CONVERSATIONS[origin.conversation]);
-                    (claimed.end_user, claimed.hidden_parameters) =
-                        (known.user.map(str::to_owned), known.hides_parameters);
-                }
-                let command = world.command(self.agent(), evaluate(asked));
-                self.handles.entry(at).or_default().first.get_or_insert_with(|| command.clone());
+                let command = world.command(self.agent(), evaluate(self.request("refund", origin, *amount)));
+                let handle = self.handles.entry(at).or_default();
+                handle.first.get_or_insert_with(|| command.clone());
+                handle.user = origin.user();
                 return self.call(world, command, at, *conduct);
             }
+            Step::LookUp { origin, is_frozen } => return self.look_up(world, origin, *is_frozen),
             Step::Resend { conduct, .. } => {
                 let first = self.handles[&at].first.clone().unwrap();
                 let stamp = Stamp { time: Time(world.clock), seed: world.dice.bytes() };
@@ -125,7 +126,7 @@ impl Driver {
                 control(ControlCommand::ErasePayload { tenant, seq, commitment, justification })
             }
             Step::Activate { policy, revision } => {
-                let source = policy.source(*revision).into_bytes();
+                let source = policy.source(self.terms, *revision).into_bytes();
                 let bundle_hash = bundle_hash(&source);
                 world.must(
                     admin(self.tenant),
@@ -151,6 +152,29 @@ impl Driver {
         };
         let answer = world.send(admin(self.tenant), body);
         assert!(!matches!(answer, CommandAnswer::Refused(_)), "{answer:?}");
+        Effect::Nothing
+    }
+
+    fn request(&self, tool: &str, origin: &Origin, amount: i64) -> Evaluate {
+        let mut asked = Evaluate { run_id: origin.run.clone(), inputs: inputs(amount), ..call(tool, "") };
+        if self.version >= 13 {
+            let (claimed, known) = (&mut asked.context.conversation, CONVERSATIONS[origin.conversation]);
+            (claimed.end_user, claimed.hidden_parameters) = (known.user.map(str::to_owned), known.hides_parameters);
+        }
+        asked
+    }
+
+    fn look_up(&self, world: &mut World, origin: &Origin, is_frozen: bool) -> Effect {
+        let asked = self.request("check", origin, 0);
+        let answer = world.send(self.agent(), evaluate(asked.clone()));
+        let CommandAnswer::Decided { seq, decision_id, request_salt, terms, verdict: Verdict::Allow, .. } = answer
+        else {
+            panic!("{answer:?}")
+        };
+        let request_hash = request_hash(&tenant(self.tenant), Some(AGENT), &asked, terms.tool_schema.as_ref());
+        let redeem = Redeem { decision_id, seq, request_hash, request_salt, audience: None };
+        world.send(self.agent(), spending::redeem(redeem.clone()));
+        self.complete(world, redeem, Completion::Success, format!(r#"{{"frozen":{is_frozen}}}"#));
         Effect::Nothing
     }
 
@@ -211,13 +235,12 @@ impl Driver {
 
     fn run(&mut self, world: &mut World, at: usize, conduct: Conduct) -> Effect {
         let (redeem, amount) = self.handles[&at].token.clone().unwrap();
-        let Redeem { decision_id, seq, .. } = redeem.clone();
-        let answer = world.send(self.agent(), CommandBody::Execution(Box::new(ExecutionCommand::Redeem(redeem))));
+        let answer = world.send(self.agent(), spending::redeem(redeem.clone()));
         if !matches!(answer, CommandAnswer::Ruled { verdict: Verdict::Allow, .. }) {
             return Effect::Stops;
         }
-        let day = world.clock / (86_400 * SECOND);
-        self.executions.entry(at).or_insert(Execution { amount, day, may_have_paid: true }).may_have_paid =
+        let (day, user) = (world.clock / (86_400 * SECOND), self.handles[&at].user);
+        self.executions.entry(at).or_insert(Execution { amount, day, user, may_have_paid: true }).may_have_paid =
             conduct != Conduct::Fail;
         let status = match conduct {
             Conduct::Succeed | Conduct::Hold => Completion::Success,
@@ -226,14 +249,19 @@ impl Driver {
             Conduct::Suspend => Completion::Suspended,
             Conduct::Crash => return Effect::Runs(amount),
         };
-        let (content_type, (output, taint, fulfilled)) = ("application/json".into(), Default::default());
+        self.complete(world, redeem, status, String::new());
+        Effect::Runs(amount)
+    }
+
+    fn complete(&self, world: &mut World, Redeem { decision_id, seq, .. }: Redeem, status: Completion, output: String) {
+        let (content_type, (taint, fulfilled)) = ("application/json".into(), Default::default());
         let complete = Complete {
             decision_id,
             seq,
             status,
             duration_ms: 1,
             content_type,
-            output,
+            output: output.into_bytes(),
             redacted: None,
             taint,
             fulfilled,
@@ -241,7 +269,6 @@ impl Driver {
         };
         let answer = world.send(self.agent(), CommandBody::Execution(Box::new(ExecutionCommand::Complete(complete))));
         assert!(matches!(answer, CommandAnswer::Ruled { verdict: Verdict::Allow, .. }), "{answer:?}");
-        Effect::Runs(amount)
     }
 
     fn vote(&mut self, world: &mut World, at: usize, approver: usize, vote: Vote) -> Effect {

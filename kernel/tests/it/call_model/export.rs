@@ -2,8 +2,9 @@
 
 use serde_json::{Value, json};
 
-use super::history::{APPROVERS, Action, CONVERSATIONS, Conduct, Policy, Vote, generate};
-use super::model::{Effect, Model, Step};
+use super::history::{APPROVERS, Action, CONVERSATIONS, Conduct, Policy, Terms, Vote, generate};
+use super::model::Model;
+use super::state::{Effect, Step};
 use crate::support::archive::repository;
 
 /// Together these reach every state, a modified and a two-vote grant, each kill switch and a full cap.
@@ -25,19 +26,23 @@ fn described(step: &Step) -> Option<Value> {
             json!({"do": "modify", "by": APPROVERS[*approver], "amount": amount})
         }
         Step::Vote { approver, vote, .. } => json!({"do": word(vote), "by": APPROVERS[*approver]}),
-        Step::Activate { policy, revision } => json!({"do": "activate", "policy": policy.source(*revision)}),
+        Step::Activate { policy, revision } => {
+            json!({"do": "activate", "policy": policy.source(Terms::Contract, *revision)})
+        }
         Step::Switch { switch, engaged } => {
             json!({"do": if *engaged { "engage" } else { "release" }, "switch": word(switch)})
         }
         Step::CloseRun { run } => json!({"do": "close", "run": run}),
-        Step::Resend { .. } | Step::Redeem { .. } | Step::Settle { .. } | Step::Erase { .. } => return None,
+        Step::Resend { .. } | Step::Redeem { .. } | Step::Settle { .. } | Step::Erase { .. } | Step::LookUp { .. } => {
+            return None;
+        }
     })
 }
 
 fn history(seed: u64) -> Vec<Value> {
-    let mut model = Model::new();
-    let mut lines = vec![json!({"do": "begin", "seed": seed, "policy": Policy::FIRST.source(0)})];
-    for (_, action) in generate(seed, 70).into_iter().filter(|(tenant, _)| *tenant == 0) {
+    let mut model = Model::new(Terms::Contract);
+    let mut lines = vec![json!({"do": "begin", "seed": seed, "policy": Policy::FIRST.source(Terms::Contract, 0)})];
+    for (_, action) in generate(seed, Terms::Contract, 70).into_iter().filter(|(tenant, _)| *tenant == 0) {
         lines.extend(matches!(action, Action::Restart | Action::Wait { .. }).then(|| json!({"do": "restart"})));
         let Some((step, mut line)) = model.resolve(action).and_then(|step| Some((step.clone(), described(&step)?)))
         else {

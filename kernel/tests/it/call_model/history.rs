@@ -15,6 +15,17 @@ pub const CONVERSATIONS: [Conversation; 7] = [
 pub const APPROVERS: [&str; 3] = ["ada", "bob", "cyd"];
 /// The most that the agent may pay in a day.
 pub const CAP: i64 = 1_000;
+/// The most for one end user, or for all calls without one, under [`Terms::Facts`].
+pub const CUSTOMER_CAP: i64 = 800;
+
+/// What the policies of a history are written with.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Terms {
+    /// The cap is a contract's sum.
+    Contract,
+    /// The cap is a budget. Each end user has another, and gets no refund after a look-up has found their account frozen.
+    Facts,
+}
 
 #[derive(Debug, Clone, Copy)]
 pub struct Conversation {
@@ -37,18 +48,38 @@ impl Policy {
     pub const FIRST: Policy = Policy { threshold: 300, approvers: 1, limit: 900, binds_to_run: false };
 
     /// The bundle. Each revision has another hash.
-    pub fn source(self, revision: usize) -> String {
+    pub fn source(self, terms: Terms, revision: usize) -> String {
         let Policy { threshold, approvers, limit, binds_to_run } = self;
         let binding = if binds_to_run { ", bind_to_run: true" } else { "" };
+        let (tool, caps, rules) = match terms {
+            Terms::Contract => (
+                "",
+                format!(
+                    "contract: [{{id: daily, tools: [refund], require: [{{sum: amount, per: day, op: '<=', value: {CAP}}}]}}]"
+                ),
+                "",
+            ),
+            Terms::Facts => (
+                ", {name: check, class: shop, action: send, inputs: {amount: {type: number}}, remember: [{fact: frozen, value: result.frozen}]}",
+                format!(
+                    r#"budgets:
+  - {{id: daily, match: {{tool: refund}}, amount: args.amount, limit: {CAP}, per: day}}
+  - {{id: each, match: {{tool: refund}}, amount: args.amount, key: 'end_user == "" ? "-" : end_user', limit: {CUSTOMER_CAP}, per: day}}"#
+                ),
+                "
+  - {id: check, match: {tool: check}, decision: allow}
+  - {id: frozen, match: {tool: refund}, condition: has(facts.frozen) && facts.frozen, decision: deny}",
+            ),
+        };
         format!(
             "name: desk
 version: '{revision}'
-tools: [{{name: refund, class: shop, action: send, inputs: {{amount: {{type: number, required: true}}}}}}]
+tools: [{{name: refund, class: shop, action: send, inputs: {{amount: {{type: number, required: true}}}}}}{tool}]
 principals: [{{subject: '*', capabilities: [{{class: shop, actions: [send]}}]}}]
 limits: {{strikes: 1000, repeats: 1000}}
 approvals: {{expires_seconds: 3600{binding}}}
-contract: [{{id: daily, tools: [refund], require: [{{sum: amount, per: day, op: '<=', value: {CAP}}}]}}]
-rules:
+{caps}
+rules:{rules}
   - {{id: limit, match: {{parameters: {{amount: {{min: {limit}}}}}}}, decision: deny}}
   - {{id: large, match: {{parameters: {{amount: {{min: {threshold}}}}}}}, decision: escalate, approval: {{required: {approvers}}}}}
   - {{id: rest, match: {{}}, decision: allow}}
@@ -122,6 +153,11 @@ pub enum Action {
     Erase {
         back: usize,
     },
+    /// A tool reports whether the conversation's account is frozen.
+    LookUp {
+        conversation: usize,
+        is_frozen: bool,
+    },
     Activate(Policy),
     /// Engages a switch; the next such action releases it.
     Toggle(Switch),
@@ -138,15 +174,24 @@ pub enum Action {
 /// Actions, each with the number of its tenant.
 pub type History = Vec<(usize, Action)>;
 
-pub fn generate(seed: u64, steps: usize) -> History {
+pub fn generate(seed: u64, terms: Terms, steps: usize) -> History {
     let mut dice = Dice(seed);
     // Few conversations and amounts in one history make their calls collide.
     let conversations = [0; 3].map(|_| dice.below(CONVERSATIONS.len() as u64) as usize);
+    // The model does not know when an implicit run ends, and its facts with it.
+    let is_left_out = |at: usize| terms == Terms::Facts && CONVERSATIONS[at].run.is_none();
+    let conversations = conversations.map(|at| at + usize::from(is_left_out(at)));
     let amounts = [dice.pick(&[400, 600]), dice.pick(&[200, 400, 600, 700]), dice.pick(&[-500, 100, 200, 250, 950])];
     let mut history = History::new();
     while history.len() < steps {
         let tenant = usize::from(dice.below(8) == 0);
         let action = action(&mut dice, &conversations, &amounts);
+        if terms == Terms::Facts && dice.below(6) == 0 {
+            history.push((
+                tenant,
+                Action::LookUp { conversation: dice.pick(&conversations), is_frozen: dice.below(3) == 0 },
+            ));
+        }
         history.push((tenant, action));
         if let Action::Toggle(_) = action {
             history.extend((0..dice.below(3)).map(|_| (tenant, self::action(&mut dice, &conversations, &amounts))));

@@ -8,6 +8,7 @@ mod driver;
 mod export;
 mod history;
 mod model;
+mod state;
 mod views;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,8 +23,9 @@ use crate::replay::{record, run};
 use crate::support::erasure::{in_leaves, replays_without_erased};
 use crate::support::*;
 use driver::Driver;
-use history::{Action, CAP, CONVERSATIONS, Conduct, History, Vote, generate};
-use model::{Effect, Model, State};
+use history::{Action, CAP, CONVERSATIONS, CUSTOMER_CAP, Conduct, History, Terms, Vote, generate};
+use model::Model;
+use state::{Effect, State};
 
 const TENANTS: [&str; 2] = ["acme", "zeta"];
 const STEPS: usize = 40;
@@ -44,10 +46,10 @@ struct Trial {
 }
 
 impl Trial {
-    fn new(version: u32) -> Trial {
+    fn new((version, terms): (u32, Terms)) -> Trial {
         let mut world = World::new(1);
         world.must(operator(), CommandBody::Genesis(Box::new(Genesis { created: created(version), ..genesis() })));
-        let tenants = TENANTS.map(|tenant| (Model::new(), Driver::new(&mut world, tenant, version)));
+        let tenants = TENANTS.map(|tenant| (Model::new(terms), Driver::new(&mut world, tenant, (version, terms))));
         Trial { world, reader: views::Reader::default(), tenants }
     }
 
@@ -84,11 +86,16 @@ impl Trial {
     }
 
     fn check_caps(&self) {
-        for (_, driver) in &self.tenants {
-            let mut days = BTreeMap::<u64, i64>::new();
+        for (model, driver) in &self.tenants {
+            let (mut days, mut customers) = (BTreeMap::<_, i64>::new(), BTreeMap::<_, i64>::new());
             for ran in driver.executions.values().filter(|ran| ran.may_have_paid) {
                 *days.entry(ran.day).or_default() += ran.amount.max(0);
+                *customers.entry((ran.day, ran.user)).or_default() += ran.amount.max(0);
             }
+            assert!(
+                model.terms == Terms::Contract || customers.values().all(|paid| *paid <= CUSTOMER_CAP),
+                "{customers:?}"
+            );
             assert!(days.values().all(|paid| *paid <= CAP), "{days:?}");
         }
     }
@@ -125,12 +132,12 @@ impl Trial {
     }
 }
 
-fn mismatch(version: u32, history: &History) -> Option<Mismatch> {
+fn mismatch(version: (u32, Terms), history: &History) -> Option<Mismatch> {
     Trial::new(version).play(history, |_| {}).err()
 }
 
 /// Removes every step that the mismatch does not need.
-fn shrink(version: u32, mut history: History) -> Option<(History, Mismatch)> {
+fn shrink(version: (u32, Terms), mut history: History) -> Option<(History, Mismatch)> {
     let mut found = mismatch(version, &history)?;
     history.truncate(found.step + 1);
     for at in (0..found.step).rev().chain((0..found.step).rev()) {
@@ -146,17 +153,17 @@ fn shrink(version: u32, mut history: History) -> Option<(History, Mismatch)> {
     Some((history, found))
 }
 
-/// Plays one of two parts of the histories, so that they can run concurrently.
-fn play_part(part: u64) {
+/// Plays every second history, so that the two halves can run concurrently.
+fn play_part(part: u64, terms: Terms) {
     let seeds: u64 = std::env::var("ASSENT_SEEDS").map_or(2_000, |count| count.parse().unwrap());
     let mut states = BTreeSet::new();
     for seed in (part..seeds).step_by(2) {
-        let (history, mut trial) = (generate(seed, STEPS), Trial::new(13));
+        let (history, mut trial) = (generate(seed, terms, STEPS), Trial::new((13, terms)));
         let played = trial.play(&history, |trial| {
             trial.check_caps();
             states.extend(trial.tenants[0].0.calls.iter().map(|call| call.state));
         });
-        assert!(played.is_ok(), "seed {seed}: {:?}", shrink(13, history));
+        assert!(played.is_ok(), "seed {seed}: {:?}", shrink((13, terms), history));
         if seed % 8 < 2 {
             trial.check_aftermath(&history);
         }
@@ -165,13 +172,13 @@ fn play_part(part: u64) {
 }
 
 #[test]
-fn the_kernel_follows_the_model_in_even_histories() {
-    play_part(0);
+fn the_kernel_follows_the_model_with_a_contract() {
+    play_part(0, Terms::Contract);
 }
 
 #[test]
-fn the_kernel_follows_the_model_in_odd_histories() {
-    play_part(1);
+fn the_kernel_follows_the_model_with_facts_and_keyed_budgets() {
+    play_part(1, Terms::Facts);
 }
 
 /// A history without what version 12 would refuse.
@@ -219,11 +226,26 @@ fn fault(history: &History, found: &Mismatch) -> Option<&'static str> {
 fn the_model_finds_the_faults_of_version_12() {
     let mut faults = BTreeSet::new();
     for seed in 0..2_000 {
-        let shrunk = shrink(12, for_version_12(generate(seed, STEPS / 2)));
+        let shrunk = shrink((12, Terms::Contract), for_version_12(generate(seed, Terms::Contract, STEPS / 2)));
         faults.extend(shrunk.and_then(|(history, found)| fault(&history, &found)));
         if faults.len() == 7 {
             return println!("after {seed} histories: {faults:#?}");
         }
     }
     panic!("{faults:#?}");
+}
+
+#[test]
+fn a_replay_explains_a_stopped_call_whose_approval_is_erased() {
+    let (back, conduct) = (0, Conduct::Succeed);
+    let actions = [
+        Action::Call { conversation: 0, amount: 400, conduct },
+        Action::Vote { back, approver: 0, vote: Vote::Approve },
+        Action::Toggle(history::Switch::Tool),
+        Action::Repeat { back, conversation: None, conduct },
+        Action::Erase { back },
+    ];
+    let (history, mut trial) = (actions.map(|action| (0, action)).to_vec(), Trial::new((13, Terms::Contract)));
+    trial.play(&history, |_| {}).unwrap();
+    trial.check_aftermath(&history);
 }

@@ -2,104 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::history::{Action, CAP, CONVERSATIONS, Conduct, Policy, Switch, Vote};
+use super::history::{Action, CAP, CONVERSATIONS, CUSTOMER_CAP, Conduct, Policy, Switch, Terms, Vote};
+use super::state::{Call, Effect, Origin, Request, Scope, State, Step};
 
 /// The minute of the day at which a history starts.
 const START_MINUTE: u64 = crate::support::START_MICROS / 60_000_000 % 1_440;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum State {
-    Waiting,
-    Approved,
-    Allowed,
-    Running,
-    Suspended,
-    Success,
-    Failure,
-    Unknown,
-    Denied,
-    Refused,
-    Expired,
-}
-
-/// What the one who acts observes.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Effect {
-    /// The tool starts or continues with this amount.
-    Runs(i64),
-    Held,
-    Waits,
-    /// The call is denied or cannot be redeemed.
-    Stops,
-    Counted(bool),
-    Nothing,
-}
-
-/// Who makes a call. `run` changes when the conversation's run is closed.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Origin {
-    pub conversation: usize,
-    pub run: Option<String>,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-enum Scope {
-    User(&'static str),
-    Run(String),
-    Shared,
-}
-
-#[derive(Debug, Clone)]
-struct Request {
-    origin: Origin,
-    scope: Scope,
-    revision: usize,
-    required: usize,
-    votes: BTreeSet<usize>,
-    modified: Option<i64>,
-    deadline: u64,
-}
-
-#[derive(Debug, Clone)]
-pub struct Call {
-    /// Of its first request.
-    pub first: Origin,
-    /// Of its latest decision.
-    origin: Origin,
-    pub requested: i64,
-    pub state: State,
-    /// The amount that it was allowed with.
-    pub amount: i64,
-    pub has_started: bool,
-    pub has_token: bool,
-    pub has_waited: bool,
-    created: u64,
-    /// The approval that it waits for or rests on, until it starts.
-    request: Option<Request>,
-    /// The day that its amount is charged to.
-    pub charged: Option<u64>,
-    /// When a suspension or a refusal ends.
-    until: u64,
-    /// Orders the suspended calls: the earliest is resumed first.
-    suspension: usize,
-}
-
-/// An action with the calls and runs that it means.
-#[derive(Debug, Clone)]
-pub enum Step {
-    Call { origin: Origin, amount: i64, conduct: Conduct },
-    Resend { call: usize, conduct: Conduct },
-    Redeem { call: usize },
-    Settle { call: usize },
-    Vote { call: usize, approver: usize, vote: Vote },
-    Erase { call: usize },
-    Activate { policy: Policy, revision: usize },
-    Switch { switch: Switch, engaged: bool },
-    CloseRun { run: String },
-}
-
 pub struct Model {
     pub calls: Vec<Call>,
+    pub terms: Terms,
+    /// The latest look-up of each run and end user.
+    frozen: BTreeMap<(Option<String>, Option<&'static str>), bool>,
     policy: Policy,
     revision: usize,
     engaged: Vec<Switch>,
@@ -109,9 +22,9 @@ pub struct Model {
 }
 
 impl Model {
-    pub fn new() -> Model {
-        let (open, closed) = Default::default();
-        Model { calls: Vec::new(), policy: Policy::FIRST, revision: 0, engaged: Vec::new(), open, closed, now: 0 }
+    pub fn new(terms: Terms) -> Model {
+        let (calls, frozen, engaged, open, closed) = Default::default();
+        Model { calls, terms, frozen, policy: Policy::FIRST, revision: 0, engaged, open, closed, now: 0 }
     }
 
     /// The step that an action stands for; `None` if it applies to nothing.
@@ -153,6 +66,9 @@ impl Model {
                 let is_open = |call: &Call| matches!(call.state, State::Waiting | State::Approved | State::Allowed);
                 Step::Erase { call: pick(back, &|call| is_open(call) && call.request.is_some())? }
             }
+            Action::LookUp { conversation, is_frozen } => {
+                self.engaged.is_empty().then(|| Step::LookUp { origin: self.origin(conversation), is_frozen })?
+            }
             Action::Activate(policy) => Step::Activate { policy, revision: self.revision + 1 },
             Action::Toggle(switch) => Step::Switch { switch, engaged: !self.engaged.contains(&switch) },
             Action::CloseRun { conversation } => {
@@ -167,7 +83,7 @@ impl Model {
         match *step {
             Step::Call { ref origin, amount, conduct } => return self.call(origin, amount, conduct),
             Step::Resend { call, conduct } => return (self.resend(call, conduct), Some(call)),
-            Step::Redeem { call } if self.calls[call].state == State::Allowed => {
+            Step::Redeem { call } if self.calls[call].state == State::Allowed && !self.calls[call].is_outdated => {
                 return (self.run(call, Conduct::Succeed), Some(call));
             }
             Step::Redeem { call } => return (Effect::Stops, Some(call)),
@@ -178,6 +94,12 @@ impl Model {
             Step::Erase { call } => {
                 self.end(call, State::Expired);
                 self.calls[call].charged = None;
+            }
+            Step::LookUp { ref origin, is_frozen } => {
+                self.open.extend(origin.run.clone());
+                let has_changed = self.frozen.insert(origin.account(), is_frozen) != Some(is_frozen);
+                let concerned = self.calls.iter_mut().filter(|call| call.origin.account() == origin.account());
+                concerned.for_each(|call| call.is_outdated |= has_changed);
             }
             Step::Activate { policy, revision } => (self.policy, self.revision) = (policy, revision),
             Step::Switch { switch, engaged: false } => self.engaged.retain(|known| *known != switch),
@@ -268,27 +190,43 @@ impl Model {
         !self.engaged.is_empty() || self.is_closed(origin)
     }
 
-    fn fits(&self, amount: i64) -> bool {
-        let charged = self.calls.iter().filter(|call| call.charged == Some(self.day()));
-        charged.map(|call| call.amount.max(0)).sum::<i64>() + amount.max(0) <= CAP
+    fn fits(&self, origin: &Origin, amount: i64) -> bool {
+        let total = |counts: &dyn Fn(&Call) -> bool| {
+            let charged = self.calls.iter().filter(|call| call.charged == Some(self.day()) && counts(call));
+            charged.map(|call| call.amount.max(0)).sum::<i64>() + amount.max(0)
+        };
+        total(&|_| true) <= CAP
+            && (self.terms == Terms::Contract || total(&|call| call.origin.user() == origin.user()) <= CUSTOMER_CAP)
+    }
+
+    fn is_frozen(&self, origin: &Origin) -> Option<bool> {
+        self.frozen.get(&origin.account()).copied()
+    }
+
+    /// Whether a rule denies the call.
+    fn forbids(&self, origin: &Origin, amount: i64) -> bool {
+        amount >= self.policy.limit || self.is_frozen(origin) == Some(true)
     }
 
     /// What the policy decides about an amount that has so many votes.
     fn verdict(&self, origin: &Origin, amount: i64, votes: usize) -> State {
         match amount {
-            _ if self.is_stopped(origin) || amount >= self.policy.limit || !self.fits(amount) => State::Denied,
+            _ if self.is_stopped(origin) || self.forbids(origin, amount) || !self.fits(origin, amount) => State::Denied,
             _ if amount >= self.policy.threshold && votes < self.policy.approvers => State::Waiting,
             _ => State::Allowed,
         }
     }
 
-    /// Whether a newer policy forbids the call or asks more approvers for it.
+    /// Whether a newer policy forbids the call or asks more approvers for it, or it would rely on other facts than its approvers saw.
     fn is_superseded(&self, at: usize, origin: &Origin) -> bool {
         let (call, request) = (&self.calls[at], self.calls[at].request.as_ref().unwrap());
-        request.revision != self.revision
-            && !self.is_stopped(origin)
-            && (call.requested >= self.policy.limit
-                || self.verdict(origin, call.requested, request.required) == State::Waiting)
+        let has_other_facts = request.is_frozen != self.is_frozen(origin)
+            && (request.is_modified
+                || self.verdict(origin, request.modified.unwrap_or(call.requested), 0) != State::Denied);
+        let is_stricter = request.revision != self.revision
+            && (self.forbids(origin, call.requested)
+                || self.verdict(origin, call.requested, request.required) == State::Waiting);
+        !self.is_stopped(origin) && (has_other_facts || is_stricter)
     }
 
     fn call(&mut self, origin: &Origin, amount: i64, conduct: Conduct) -> (Effect, Option<usize>) {
@@ -300,13 +238,10 @@ impl Model {
         if let Some(at) = open.filter(|at| self.calls[*at].state != State::Waiting) {
             return (self.start(at, origin, conduct), open);
         }
-        let user = |origin: &Origin| CONVERSATIONS[origin.conversation].user;
-        let is_same = |call: &Call| {
-            call.origin.run == origin.run && user(&call.origin) == user(origin) && call.requested == amount
-        };
+        let is_same = |call: &Call| call.origin.account() == origin.account() && call.requested == amount;
         let suspended =
             (0..self.calls.len()).filter(|at| self.calls[*at].state == State::Suspended && is_same(&self.calls[*at]));
-        let permitted = suspended.filter(|at| self.calls[*at].amount < self.policy.limit);
+        let permitted = suspended.filter(|at| !self.forbids(origin, self.calls[*at].amount));
         if let Some(at) = permitted.min_by_key(|at| self.calls[*at].suspension) {
             return (self.run(at, conduct), Some(at));
         }
@@ -330,6 +265,7 @@ impl Model {
             amount,
             has_started: false,
             has_token: false,
+            is_outdated: false,
             has_waited: false,
             created: self.now,
             request: None,
@@ -346,8 +282,8 @@ impl Model {
         let is_current = call.request.as_ref().is_none_or(|request| request.revision == self.revision);
         match call.state {
             State::Waiting => Effect::Waits,
-            State::Allowed if is_current => self.run(at, conduct),
-            State::Allowed | State::Approved => self.start(at, &call.first, conduct),
+            State::Allowed if is_current && !call.is_outdated => self.run(at, conduct),
+            State::Allowed | State::Approved if call.request.is_some() => self.start(at, &call.first, conduct),
             _ => Effect::Stops,
         }
     }
@@ -390,6 +326,8 @@ impl Model {
             required,
             votes: BTreeSet::new(),
             modified,
+            is_modified: false,
+            is_frozen: self.is_frozen(origin),
             deadline: self.now + 60,
         };
         let call = &mut self.calls[at];
@@ -401,6 +339,7 @@ impl Model {
         let day = self.day();
         let call = &mut self.calls[at];
         (call.state, call.origin, call.amount, call.charged) = (State::Allowed, origin.clone(), amount, Some(day));
+        call.is_outdated = false;
         self.run(at, conduct)
     }
 
@@ -438,10 +377,12 @@ impl Model {
             (State::Waiting, Vote::Ask) => return true,
             (State::Waiting, _) if self.is_superseded(at, &request.origin) && !self.allows_modified(&request) => {
                 _ = self.decide(at, &request.origin, Conduct::Hold);
+                // The approver gets that response, and not the agent.
+                self.calls[at].has_token = false;
             }
             (State::Waiting, _) => {
                 if let Vote::Modify(amount) = vote {
-                    (request.votes, request.modified) = (BTreeSet::new(), Some(amount));
+                    (request.votes, request.modified, request.is_modified) = (BTreeSet::new(), Some(amount), true);
                 }
                 let is_new = request.votes.insert(approver);
                 self.calls[at].request = Some(request.clone());
@@ -464,7 +405,13 @@ impl Model {
     }
 
     fn grant(&mut self, at: usize, request: Request) {
-        let tried = request.modified.filter(|_| !self.is_closed(&request.origin));
+        // A budget may have room again when the call starts.
+        let is_final = |amount: &i64| {
+            self.terms == Terms::Contract
+                || self.forbids(&request.origin, *amount)
+                || self.fits(&request.origin, *amount)
+        };
+        let tried = request.modified.filter(|amount| !self.is_closed(&request.origin) && is_final(amount));
         match tried.map(|amount| self.verdict(&request.origin, amount, request.votes.len())) {
             Some(State::Denied) => self.end(at, State::Denied),
             Some(State::Waiting) => _ = self.open_request(at, &request.origin, request.modified),
@@ -477,16 +424,5 @@ impl Model {
 
     fn end(&mut self, at: usize, state: State) {
         (self.calls[at].state, self.calls[at].request) = (state, None);
-    }
-}
-
-impl Call {
-    /// Its token or its suspension ends. An approval that it rests on stays.
-    fn void(&mut self) {
-        self.state = match self.state {
-            State::Allowed if self.request.is_some() => State::Approved,
-            State::Allowed | State::Suspended => State::Expired,
-            other => other,
-        };
     }
 }

@@ -29,7 +29,11 @@ impl Reader {
 
     /// The difference in number, state or amount between a tenant's calls here, in the model and in the tool's record.
     pub fn difference(&self, now: Time, model: &Model, driver: &Driver) -> Option<String> {
-        let own = self.calls.values().filter(|call| call.tenant == driver.tenant).map(|call| call.clone().at(now));
+        let own = self
+            .calls
+            .values()
+            .filter(|call| call.tenant == driver.tenant && call.decision.tool == "refund")
+            .map(|call| call.clone().at(now));
         let read: Vec<_> = own
             .map(|call| {
                 let ran =

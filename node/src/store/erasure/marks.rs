@@ -83,6 +83,7 @@ fn tenant_kinds() -> impl Iterator<Item = u8> {
     let named = [
         StateKey::Accumulator,
         StateKey::Approval,
+        StateKey::ApprovalDetails,
         StateKey::Counters,
         StateKey::DecisionStatus,
         StateKey::Facts,
