@@ -70,16 +70,19 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
         let ended: Vec<RunningCall> = table.running.extract_if(.., is_over).collect();
         let is_stale = ended.first().is_some_and(|call| table.forgotten > call.decision);
         let name = table.name.clone();
+        let remembering: Vec<&RunningCall> = ended.iter().filter(|call| call.change != Change::Forgets).collect();
         for (_, key, _) in forgets.iter().filter(|(fact, ..)| *fact == name) {
-            if table.rows.extract_if(.., |row| key.as_ref().is_none_or(|key| *key == row.key)).count() > 0 {
+            if key.is_none() && !remembering.is_empty() && outcome.status == Completion::Failure {
+                // A list that was to replace every row has not found them gone.
+                for row in &mut table.rows {
+                    (row.value, row.changed, table.changed) = (None, entry, entry);
+                }
+            } else if table.rows.extract_if(.., |row| key.as_ref().is_none_or(|key| *key == row.key)).count() > 0 {
                 table.changed = entry;
             }
             table.forgotten = table.forgotten.max(entry);
         }
-        let remembering: Vec<&RunningCall> = ended.iter().filter(|call| call.change != Change::Forgets).collect();
-        // A list that replaces every row has not found them gone if it fails.
-        let replaces = !remembering.is_empty() && forgets.iter().any(|(fact, key, _)| *fact == name && key.is_none());
-        if outcome.extraction.forgets_unknown_key(&name) || (replaces && outcome.status == Completion::Failure) {
+        if outcome.extraction.forgets_unknown_key(&name) {
             lose(table, entry);
         }
         let clauses = outcome.extraction.remembering(&name).filter(|_| !remembering.is_empty());

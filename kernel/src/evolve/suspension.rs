@@ -80,8 +80,6 @@ pub(super) fn resumed(state: &mut impl StateWrite, at: &EntryFacts, event: &Even
     record.commitment = body.effects.replacement.unwrap_or(body.request_commitment);
     record.expires = body.effects.token_expires.unwrap_or(at.time);
     record.progress.suspended_until = None;
-    // Only a call that has not started needs it, and no erasure would find it under the new decision.
-    record.progress.payloads.retain(|(role, _)| role != FACTS_ROLE);
     record.progress.executor = record.redeemed.take().map(|redeemed| redeemed.redeemer).or(record.progress.executor);
     state.put(StateKey::Outstanding(at.seq.0), Record::Outstanding(record));
 }

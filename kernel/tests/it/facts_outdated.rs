@@ -114,6 +114,8 @@ fn a_list_that_forgets_its_fact_replaces_every_row() {
     assert_eq!(payees(&mut world, 1), Allow);
     start(&mut world, call("list_payees", "{}")).finish(&mut world, Failure, "");
     assert_eq!([0, 1].map(|count| payees(&mut world, count)), [Deny; 2], "a failed list is not an empty one");
+    list(&mut world, "[]");
+    assert_eq!(payees(&mut world, 0), Allow);
     replays(&world);
 }
 
@@ -182,6 +184,28 @@ fn a_suspended_call_does_not_resume_while_a_newer_fact_forbids_it() {
     look_up(&mut world, PENDING);
     assert_eq!(codes(&mut world, cancel()), [Resumed]);
     replays(&world);
+}
+
+#[test]
+fn only_a_change_of_its_facts_has_a_suspended_call_decided_again() {
+    let source = "form: short
+tools:
+  - {name: get_order, remember: [{fact: order, key: result.id, value: result.status}]}
+  - cancel
+rules:
+  - {tool: get_order, decision: allow}
+  - {condition: 'run.calls < 2 && facts.order[args.id] == \"pending\"', decision: allow}
+  - {decision: escalate}";
+    let mut world = world_at(13, source);
+    look_up(&mut world, PENDING);
+    for _ in 0..3 {
+        start(&mut world, cancel()).finish(&mut world, Suspended, "{}");
+    }
+    look_up(&mut world, CANCELLED);
+    assert_eq!(verdict(&mut world, cancel()), Verdict::Escalate);
+    replays(&world);
+    erase_all(&mut world, assent_kernel::event::FACTS_ROLE);
+    crate::support::erasure::replays_without_erased(&world);
 }
 
 #[test]

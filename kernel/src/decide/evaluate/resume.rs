@@ -12,7 +12,8 @@ use crate::decide::context::Context;
 use crate::decide::digest_of_effect;
 use crate::decide::execution::may_continue;
 use crate::event::{
-    CONDITIONS_ROLE, CONTEXT_ROLE, DETAIL_ROLE, END_USER_ROLE, Event, PayloadIntent, PolicyDetail, REPLACEMENT_ROLE,
+    CONDITIONS_ROLE, CONTEXT_ROLE, DETAIL_ROLE, END_USER_ROLE, Event, FACTS_ROLE, PayloadIntent, PolicyDetail,
+    REPLACEMENT_ROLE,
 };
 use crate::evolve::digest_of_inputs;
 use crate::limits::{RESUME_TRIALS_MAX, TOKEN_MICROS};
@@ -55,13 +56,14 @@ pub(super) fn decide<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>
     effects.token_expires = Some(Time(ctx.now.0.saturating_add(TOKEN_MICROS)));
     effects.rego_units = ctx.rego_spent.get();
     let mut decision = record::decision(&ctx.command.stamp, asked, judged);
-    if let Some(bytes) = progress.payload(DETAIL_ROLE) {
-        decision.payloads.push(PayloadIntent {
-            role: DETAIL_ROLE,
+    // The call's record moves to this decision, where an erasure has to find what it keeps.
+    decision.payloads.extend([DETAIL_ROLE, FACTS_ROLE].into_iter().filter_map(|role| {
+        Some(PayloadIntent {
+            role,
             content_type: "application/json".to_owned(),
-            bytes: bytes.to_vec(),
-        });
-    }
+            bytes: progress.payload(role)?.to_vec(),
+        })
+    }));
     decision.payloads.extend(progress.payload(CONDITIONS_ROLE).map(|text| PayloadIntent::text(CONDITIONS_ROLE, text)));
     Some(decision)
 }
@@ -91,11 +93,12 @@ fn find<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>) -> Option<(
         let found = ctx.state.get(&StateKey::Outstanding(seq.0))?;
         let Record::Outstanding(known) = &*found else { return None };
         // An unchanged policy is not evaluated on unchanged facts, because the call's own taint could deny it.
-        let needs_trial = known.progress.policy != Some(policy) || facts::have_changed(ctx.state, seq, known, ctx.now);
+        let has_other_facts = facts::have_changed(ctx.state, seq, known, ctx.now);
+        let needs_trial = known.progress.policy != Some(policy) || has_other_facts;
         let resumes = known.progress.suspended_until.unwrap_or(known.expires) > ctx.now
             && is_same(asked, known)
             && may_continue(ctx, seq, known)
-            && (!needs_trial || (trials.next().is_some() && !is_forbidden(ctx, asked, known)));
+            && (!needs_trial || (trials.next().is_some() && !is_forbidden(ctx, asked, known, has_other_facts)));
         resumes.then(|| (seq, known.clone()))
     })
 }
@@ -121,8 +124,13 @@ fn replaced(requested: &Evaluate, known: &OutstandingRecord) -> Option<Evaluate>
     Some(Evaluate { tool: known.tool.clone(), inputs, ..requested.clone() })
 }
 
-/// Whether the policy in force forbids the call on its old terms.
-fn is_forbidden<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>, known: &OutstandingRecord) -> bool {
+/// Whether the policy in force forbids the call on its old terms. Nobody has approved it on other facts.
+fn is_forbidden<S: StateRead>(
+    ctx: &Context<'_, S>,
+    asked: &CallRequest<'_>,
+    known: &OutstandingRecord,
+    has_other_facts: bool,
+) -> bool {
     let mut evaluate = replaced(asked.evaluate, known).unwrap_or_else(|| asked.evaluate.clone());
     evaluate.context.approval_id = None;
     let again = Some(EarlierAttempt { started: Some(known.call_id()), ..EarlierAttempt::default() });
@@ -136,7 +144,9 @@ fn is_forbidden<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>, kno
                 ReasonCode::PolicyBudget,
             ];
             let is_denied = is_forbidding(&outcome.codes) || also.iter().any(|code| outcome.codes.contains(code));
-            (effective == Verdict::Deny && is_denied) || requires_more(&outcome, known)
+            (effective == Verdict::Deny && is_denied)
+                || (effective == Verdict::Escalate && has_other_facts)
+                || requires_more(&outcome, known)
         },
     )
 }

@@ -241,8 +241,12 @@ impl Model {
         let is_same = |call: &Call| call.origin.account() == origin.account() && call.requested == amount;
         let suspended =
             (0..self.calls.len()).filter(|at| self.calls[*at].state == State::Suspended && is_same(&self.calls[*at]));
-        let permitted = suspended.filter(|at| !self.forbids(origin, self.calls[*at].amount));
+        let may_resume = |call: &Call| {
+            !self.forbids(origin, call.amount) && (!call.is_outdated || call.amount < self.policy.threshold)
+        };
+        let permitted = suspended.filter(|at| may_resume(&self.calls[*at]));
         if let Some(at) = permitted.min_by_key(|at| self.calls[*at].suspension) {
+            self.calls[at].is_outdated = false;
             return (self.run(at, conduct), Some(at));
         }
         if let Some(at) = open {
