@@ -57,22 +57,22 @@ class Company:
         (self.directory / "accounts.new").write_text(json.dumps(accounts))
         (self.directory / "accounts.new").replace(self.directory / "accounts.json")
 
-    def tenant(self, lifetime: str = "15m") -> Tenant:
-        """A new tenant that trusts both clients."""
+    def tenant(self, lifetime: str = "15m", clients: tuple[str, ...] = ("cli", "console")) -> Tenant:
+        """A new tenant that trusts these clients."""
         tenant = Tenant(self.ledger, f"t-{uuid.uuid4().hex[:8]}")
         terms = "--subject * --subject-prefix staff: --role approver:groups=leads --role auditor:groups=audit"
-        for client in ("cli", "console"):
+        for client in clients:
             place = f"--tenant {tenant.name} --url {self.issuer} --audience {client} --lifetime {lifetime}"
             self.ledger.run("issuer", "set", client, *place.split(), *terms.split())
         return tenant
 
-    def console(self, tenant: Tenant) -> Console:
+    def console(self, tenant: Tenant, *more: str | Path) -> Console:
         secret = self.directory / "client-secret"
         secret.touch(mode=0o600)
         secret.write_bytes("\ufeffs3cret +/:%~\r\n".encode())
         flags = f"--oidc-issuer {self.issuer} --oidc-client-id console --oidc-tenant {tenant.name}".split()
         files = (f"--oidc-ca={self.ca}", f"--oidc-client-secret-file={secret}")
-        self._consoles.append(Console(self.ledger, *flags, *files, "--oidc-parameter=prompt=consent"))
+        self._consoles.append(Console(self.ledger, *flags, *files, "--oidc-parameter=prompt=consent", *more))
         return self._consoles[-1]
 
 

@@ -14,15 +14,32 @@ await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
 const issuer = `https://127.0.0.1:${server.address().port}`;
 
 // A native client's loopback redirect may have any port.
-const client = { application_type: "native", grant_types: ["authorization_code", "refresh_token"] };
+const grants = ["authorization_code", "refresh_token", "urn:ietf:params:oauth:grant-type:device_code"];
+const client = { application_type: "native", grant_types: grants };
+const cli = { ...client, token_endpoint_auth_method: "none", redirect_uris: ["http://127.0.0.1/callback"] };
+const web = { ...client, client_secret: "s3cret +/:%~", redirect_uris: ["http://127.0.0.1/sign-in"] };
+// Like Keycloak, the provider lists `groups` but refuses it to a client that does not have it.
+const scope = "openid email profile offline_access";
+const page = (context, body) => void (context.body = `<!doctype html>${body}`);
+const deviceFlow = {
+  enabled: true,
+  userCodeInputSource: (context, form) => page(context, form),
+  userCodeConfirmSource: (context, form) =>
+    page(context, `${form}<button form="op.deviceConfirmForm">Confirm</button>
+      <button form="op.deviceConfirmForm" name="abort" value="yes">Abort</button>`),
+  successSource: (context) => page(context, "Confirmed"),
+};
 const provider = new Provider(issuer, {
   clients: [
-    { ...client, client_id: "cli", token_endpoint_auth_method: "none", redirect_uris: ["http://127.0.0.1/callback"] },
-    { ...client, client_id: "console", client_secret: "s3cret +/:%~", redirect_uris: ["http://127.0.0.1/sign-in"] },
+    { ...cli, client_id: "cli" },
+    { ...web, client_id: "console" },
+    { ...cli, client_id: "narrow-cli", scope },
+    { ...web, client_id: "narrow-console", scope },
   ],
-  claims: { email: ["email", "email_verified"], profile: ["preferred_username"], groups: ["groups"] },
+  claims: { email: ["email", "email_verified"], profile: ["preferred_username", "groups"], groups: ["groups"] },
   conformIdTokenClaims: false,
-  features: { devInteractions: { enabled: false }, revocation: { enabled: true } },
+  features: { deviceFlow, devInteractions: { enabled: false }, revocation: { enabled: true } },
+  rotateRefreshToken: true,
   pkce: { required: () => true },
   renderError: (context, error) => void (context.body = error),
   findAccount(_, sub) {

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from urllib.parse import urljoin
@@ -118,6 +119,50 @@ def test_the_command_line_signs_in_votes_and_signs_out(browser: Browser, company
     assert terminal.run("logout") == "signed out\n"
     assert company.provider.log.read_text().count("grant revoked") == revoked + 1
     assert "operator" in terminal.run("whoami")
+
+
+def test_a_default_scope_that_the_client_lacks_is_dropped(browser: Browser, visits: Visits, company: Company) -> None:
+    tenant = company.tenant(clients=("narrow-cli", "narrow-console"))
+    page = sign_in(visits, company, company.console(tenant, "--oidc-client-id=narrow-console"), "00u-mira")
+    expect(page.locator(".person").first).to_contain_text("00u-mira")
+
+    terminal = Terminal(company, tenant)
+    options = [each.replace("=cli", "=narrow-cli") for each in terminal.options]
+    with (
+        terminal.start("login", *options, CONSENT, "--wait=60") as process,
+        browser.new_context(ignore_https_errors=True) as context,
+    ):
+        assert process.stdout
+        addresses, page = (line.split()[-1] for line in process.stdout if "Sign in at" in line), context.new_page()
+        page.goto(next(addresses))
+        page.goto(next(addresses))
+        authenticate(page, "00u-mira")
+        assert "(approver); the sign-in renews automatically" in process.stdout.read()
+    refused = terminal.run("login", "--device", "--scope=groups")
+    assert "invalid_scope" in refused and "with --scope" in refused
+
+
+def test_the_device_flow_signs_in_unless_the_person_aborts(browser: Browser, company: Company) -> None:
+    tenant = company.tenant()
+    confirming, aborting = Terminal(company, tenant), Terminal(company, tenant)
+    processes = [each.start("login", "--device", "--wait=60", *each.options) for each in (confirming, aborting)]
+    # The first poll, after five seconds, finds the code unconfirmed.
+    time.sleep(6)
+    for process, button in zip(processes, ("Confirm", "Abort"), strict=True):
+        assert process.stdout
+        url, code = (process.stdout.readline().split()[-1] for _ in range(2))
+        assert url.endswith(f"user_code={code}")
+        with browser.new_context(ignore_https_errors=True) as context:
+            page = context.new_page()
+            page.goto(url)
+            with page.expect_navigation():
+                page.get_by_role("button", name=button).click()
+            if button == "Confirm":
+                authenticate(page, "auth0|ada")
+                expect(page.get_by_text("Confirmed")).to_be_visible()
+    confirmed, aborted = (process.communicate()[0] for process in processes)
+    assert f"as {ADA} (approver); the sign-in renews automatically" in confirmed and "access_denied" in aborted
+    assert ADA in confirming.run("whoami") and "operator" in aborting.run("whoami")
 
 
 def test_each_bad_response_is_refused_with_its_cause(browser: Browser, company: Company) -> None:

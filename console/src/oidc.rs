@@ -23,7 +23,7 @@ pub struct OidcOptions {
     /// CA certificate of the provider (PEM) [default: the system's]
     #[arg(long = "oidc-ca", value_name = "FILE", requires = "issuer")]
     ca: Option<PathBuf>,
-    /// Scope besides openid; repeatable [default: email and profile, and groups and offline_access if the provider lists them]
+    /// Scope besides openid; repeatable [default: email and profile, and groups and offline_access if the provider accepts them]
     #[arg(long = "oidc-scope", value_name = "SCOPE", requires = "issuer")]
     scopes: Vec<String>,
     /// Additional parameter of the authorization request, such as prompt=consent; repeatable

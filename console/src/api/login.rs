@@ -53,18 +53,26 @@ impl From<LoginError> for ApiError {
     }
 }
 
+fn oidc(app: &App) -> Result<&(Registration, Secret), ApiError> {
+    app.oidc().ok_or_else(|| ApiError::conflict("this console has no identity provider; sign in with a token"))
+}
+
 fn attempt<'a>(app: &'a App, parts: &Parts, handle: &str) -> Result<(&'a Registration, Attempt), ApiError> {
-    let (registration, key) =
-        app.oidc().ok_or_else(|| ApiError::conflict("this console has no identity provider; sign in with a token"))?;
+    let (registration, key) = oidc(app)?;
     Ok((registration, Attempt::new(key, handle, format!("{}/sign-in", web_origin(parts)?.as_str()))))
 }
 
+/// The provider's address and the tab's handle. The handle ends with the number of refused attempts, so that any replica can continue.
+fn departure(app: &App, parts: &Parts, provider: &Provider<'_>, refusals: u8) -> Result<Json<Value>, ApiError> {
+    let handle = format!("{}.{refusals}", Secret::random()?.expose());
+    let url = provider.authorization_url(&attempt(app, parts, &handle)?.1)?;
+    Ok(Json(json!({"url": url, "handle": handle})))
+}
+
 async fn start(State(app): State<App>, parts: Parts) -> Result<Json<Value>, ApiError> {
-    let handle = Secret::random()?;
-    let (registration, attempt) = attempt(&app, &parts, handle.expose())?;
+    let (registration, _) = oidc(&app)?;
     charge(&app, &parts)?;
-    let url = Provider::discover(registration).await?.authorization_url(&attempt)?;
-    Ok(Json(json!({"url": url, "handle": handle.expose()})))
+    departure(&app, &parts, &Provider::discover(registration).await?, 0)
 }
 
 async fn finish(State(app): State<App>, parts: Parts, Json(body): Json<Callback>) -> Result<Response, ApiError> {
@@ -74,12 +82,19 @@ async fn finish(State(app): State<App>, parts: Parts, Json(body): Json<Callback>
     if !app.config().oidc.tenants.contains(&body.tenant) {
         return Err(ApiError::forbidden("this console offers no single sign-on for that tenant"));
     }
-    let tokens = Provider::discover(registration).await?.redeem(&attempt, &body.query).await?;
+    let refusals: u8 = body.handle.rsplit_once('.').and_then(|(_, count)| count.parse().ok()).unwrap_or_default();
+    let mut provider = Provider::discover(registration).await?.after_refusals(refusals);
+    let tokens = match provider.redeem(&attempt, &body.query).await {
+        Err(error) if provider.falls_back(&error) => {
+            tracing::info!(%error, "trying other scopes; --oidc-scope saves this step");
+            return Ok(departure(&app, &parts, &provider, refusals.saturating_add(1))?.into_response());
+        }
+        result => result?,
+    };
     let login = Login::begin(&sessions.ledger(), tokens, &body.tenant, &body.role).await?;
     let credentials = sessions.identify(Vec::from_iter(Token::parse(login.credential.token.expose()))).await?;
-    // The start was charged too.
-    sessions.throttle.refund(address);
-    sessions.throttle.refund(address);
+    // The start and each refused attempt were charged too.
+    (0..refusals.saturating_add(2)).for_each(|_| sessions.throttle.refund(address));
     let (session, cookie, description) = open(&app, &parts, credentials).await?;
     let own = &login.credential;
     let result =

@@ -14,8 +14,15 @@ const PENDING = "assent.login";
 /** @typedef {Intent & { roles: string[], lacksVerifiedEmail: boolean }} Arrival */
 
 /** @param {Intent} intent */
-export async function startLogin({ tenant, role, page }) {
-  const { url, handle } = await post("/api/login");
+export async function startLogin(intent) {
+  leave(intent, await post("/api/login"));
+}
+
+/**
+ * @param {Intent} intent
+ * @param {{ url: string, handle: string }} departure
+ */
+function leave({ tenant, role, page }, { url, handle }) {
   sessionStorage.setItem(PENDING, JSON.stringify({ tenant, role, page, handle }));
   location.assign(url);
 }
@@ -30,6 +37,11 @@ export async function finishLogin(query) {
   if (!pending) throw new Error("This sign-in was already used, or began in another tab. Sign in again.");
   const { tenant, role, page, handle } = JSON.parse(pending);
   const result = await post("/api/login/finish", { handle, query, tenant, role });
+  if (result.url) {
+    // The provider refused an optional scope. The page stays busy until it has left for the next attempt.
+    leave({ tenant, role, page }, result);
+    return new Promise(() => {});
+  }
   await adoptSession(result.key);
   return { tenant, role, page, roles: result.roles, lacksVerifiedEmail: result.lacks_verified_email };
 }

@@ -31,6 +31,12 @@ impl LoginError {
         let printable = text.chars().map(|c| if c.is_ascii_graphic() { c } else { ' ' });
         LoginError::Refused(printable.take(ERROR_CHARS_MAX).collect())
     }
+
+    /// The OAuth error code of a refusal.
+    pub(crate) fn code(&self) -> Option<&str> {
+        let LoginError::Refused(text) = self else { return None };
+        text.split(' ').next()
+    }
 }
 
 /// Fails with a cause unless a check of a response holds.

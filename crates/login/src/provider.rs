@@ -17,6 +17,9 @@ use crate::secret::Secret;
 /// Parameters on which the flow's protections depend.
 const RESERVED: &str = "client_id code_challenge code_challenge_method nonce redirect_uri request request_uri response_mode response_type scope state";
 
+/// The optional default scopes of each attempt. A provider may list a scope that it refuses to this client or person, as Keycloak does.
+const OPTIONAL_SCOPES: [&[&str]; 4] = [&["groups", "offline_access"], &["offline_access"], &["groups"], &[]];
+
 /// Assent's registration as a client of a provider.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Registration {
@@ -28,7 +31,7 @@ pub struct Registration {
     pub client_secret_file: Option<PathBuf>,
     /// The provider's CA certificates, instead of the system's.
     pub ca: Option<PathBuf>,
-    /// The scopes besides `openid`. If there are none: `email` and `profile`, and `groups` and `offline_access` if the provider lists them.
+    /// The scopes besides `openid`. If there are none: `email` and `profile`, and `groups` and `offline_access` if the provider lists and accepts them.
     pub scopes: Vec<String>,
     /// More parameters of the authorization request.
     pub parameters: Vec<(String, String)>,
@@ -74,10 +77,12 @@ pub struct Tokens {
 
 /// A provider whose discovery document was read.
 pub struct Provider<'a> {
-    registration: &'a Registration,
+    pub(crate) registration: &'a Registration,
     secret: Option<Secret>,
     http: reqwest::Client,
-    document: Value,
+    pub(crate) document: Value,
+    /// How many sets of default scopes the provider has refused.
+    refusals: u8,
 }
 
 impl<'a> Provider<'a> {
@@ -89,7 +94,7 @@ impl<'a> Provider<'a> {
         let missing = || LoginError::Unavailable(format!("{address} is not a discovery document"));
         let named = text(&document, "issuer").ok_or_else(missing)?;
         require(named == issuer, &format!("the provider names its issuer {named:?}, and not {issuer:?}"))?;
-        let provider = Provider { registration, secret, http, document };
+        let provider = Provider { registration, secret, http, document, refusals: 0 };
         // Entra ID supports PKCE without announcing it.
         let lacks_pkce = provider.lists("code_challenge_methods_supported", "S256") == Some(false);
         require(!lacks_pkce, "the provider does not support PKCE with S256").map(|()| provider)
@@ -106,13 +111,37 @@ impl<'a> Provider<'a> {
         url.ok_or_else(|| LoginError::Invalid(format!("the provider has no {name} with an https URL")))
     }
 
-    fn scope(&self) -> String {
+    /// The optional scopes of this attempt; `None` if the registration names its scopes, or all attempts were made.
+    fn optional_scopes(&self, refusals: u8) -> Option<&'static [&'static str]> {
+        let is_listed = |scope: &&str| self.lists("scopes_supported", scope) == Some(true);
+        let mut sets = OPTIONAL_SCOPES.into_iter().filter(|set| set.iter().all(is_listed));
+        sets.nth(refusals.into()).filter(|_| self.registration.scopes.is_empty())
+    }
+
+    /// Continues a sign-in with the number that [`fall_back`](Self::fall_back) has returned.
+    #[must_use]
+    pub fn after_refusals(self, refusals: u8) -> Self {
+        Provider { refusals, ..self }
+    }
+
+    /// Changes to the next default scopes that may avoid this error, if there are any. Returns how many sets of scopes are now ruled out.
+    pub fn fall_back(&mut self, error: &LoginError) -> Option<u8> {
+        let refused = match error.code()? {
+            "invalid_scope" => "",
+            // Keycloak's code for a person who may not have offline tokens.
+            "not_allowed" if self.optional_scopes(self.refusals)?.contains(&"offline_access") => "offline_access",
+            _ => return None,
+        };
+        let mut later =
+            (self.refusals.checked_add(1)?..=u8::MAX).map_while(|count| Some((count, self.optional_scopes(count)?)));
+        (self.refusals, _) = later.find(|(_, scopes)| !scopes.contains(&refused))?;
+        Some(self.refusals)
+    }
+
+    pub(crate) fn scope(&self) -> String {
         let mut scopes: Vec<&str> = self.registration.scopes.iter().map(String::as_str).collect();
         if scopes.is_empty() {
-            let is_listed = |scope: &&str| self.lists("scopes_supported", scope) == Some(true);
-            scopes.extend(
-                ["email", "profile"].into_iter().chain(["groups", "offline_access"].into_iter().filter(is_listed)),
-            );
+            scopes.extend(["email", "profile"].iter().chain(self.optional_scopes(self.refusals).unwrap_or_default()));
         }
         scopes.retain(|scope| *scope != "openid");
         scopes.insert(0, "openid");
@@ -162,7 +191,7 @@ impl<'a> Provider<'a> {
         Ok(())
     }
 
-    async fn tokens(&self, form: &[(&str, &str)], nonce: Option<&str>) -> Result<Tokens, LoginError> {
+    pub(crate) async fn tokens(&self, form: &[(&str, &str)], nonce: Option<&str>) -> Result<Tokens, LoginError> {
         let response = self.post("token_endpoint", form).await?;
         let token = |name| text(&response, name).map(|token| Secret(token.to_owned()));
         let id = token("id_token").ok_or_else(|| LoginError::Invalid("the provider sent no ID token".to_owned()))?;
@@ -170,7 +199,7 @@ impl<'a> Provider<'a> {
         Ok(Tokens { id, refresh: token("refresh_token") })
     }
 
-    async fn post(&self, endpoint: &str, form: &[(&str, &str)]) -> Result<Value, LoginError> {
+    pub(crate) async fn post(&self, endpoint: &str, form: &[(&str, &str)]) -> Result<Value, LoginError> {
         let (mut request, mut form) = (self.http.post(self.endpoint(endpoint)?), form.to_vec());
         let client = self.registration.client_id.as_str();
         let takes_basic = self.lists("token_endpoint_auth_methods_supported", "client_secret_basic") != Some(false);
@@ -185,5 +214,33 @@ impl<'a> Provider<'a> {
         }
         let body = form_urlencoded::Serializer::new(String::new()).extend_pairs(form).finish();
         http::send(request.header("content-type", "application/x-www-form-urlencoded").body(body)).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The scopes of each attempt, if the provider refuses all of them with this code.
+    fn attempts(configured: &[&str], listed: &[&str], code: &str) -> Vec<String> {
+        let scopes = configured.iter().map(|scope| (*scope).to_owned()).collect();
+        let registration = &Registration { scopes, ..Registration::default() };
+        let (http, document) = (http::client(None).unwrap(), serde_json::json!({"scopes_supported": listed}));
+        let mut provider = Provider { registration, secret: None, http, document, refusals: 0 };
+        let mut all = vec![provider.scope()];
+        while provider.fall_back(&LoginError::refused(code, Some("no"))).is_some() {
+            all.push(provider.scope());
+        }
+        all.iter().map(|scope| scope.replace("openid email profile", "").trim().to_owned()).collect()
+    }
+
+    #[test]
+    fn only_optional_default_scopes_are_given_up() {
+        let both = ["groups", "offline_access"];
+        assert_eq!(attempts(&[], &both, "invalid_scope"), ["groups offline_access", "offline_access", "groups", ""]);
+        assert_eq!(attempts(&[], &both, "not_allowed"), ["groups offline_access", "groups"]);
+        assert_eq!(attempts(&[], &[], "invalid_scope"), [""]);
+        assert_eq!(attempts(&[], &both, "access_denied"), ["groups offline_access"]);
+        assert_eq!(attempts(&["groups"], &both, "invalid_scope"), ["openid groups"]);
     }
 }

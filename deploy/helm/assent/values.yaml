@@ -226,7 +226,7 @@ console:
     existingSecret: ""
     # An existing secret with the provider's ca.crt. Default: the system's CAs.
     caSecret: ""
-    # Default: email and profile, and groups and offline_access if the provider lists them.
+    # Default: email and profile, and groups and offline_access if the provider accepts them.
     scopes: []
     # More parameters of the authorization request, such as {prompt: consent}.
     parameters: {}

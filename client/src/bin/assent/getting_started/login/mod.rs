@@ -4,10 +4,9 @@ mod redirect;
 pub mod store;
 
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::Duration;
 
-use assent_login::{Attempt, Credential, Login, LoginError, Provider, Secret, open_browser};
+use assent_login::{Credential, Login, LoginError, Provider, Tokens};
 use assent_sdk::v1;
 use clap::Args;
 use serde_json::json;
@@ -16,6 +15,7 @@ use crate::admin::tenant::Role;
 use crate::connection::context::Context;
 use crate::terminal::clock;
 use crate::terminal::output::{CliError, fields, warn};
+use redirect::Redirect;
 use store::{Profile, Store};
 
 /// Options of a sign-in.
@@ -40,13 +40,16 @@ pub struct LoginArgs {
     /// Print the address for a browser on any machine, and accept the address that it ends at on standard input
     #[arg(long)]
     no_open: bool,
+    /// Print a code to confirm in a browser on any machine (the OAuth device flow)
+    #[arg(long, conflicts_with_all = ["no_open", "redirect_url"])]
+    device: bool,
     /// File with the client secret (mode 0600), if the provider requires one
     #[arg(long, value_name = "FILE")]
     client_secret_file: Option<PathBuf>,
     /// CA certificate of the provider (PEM) [default: the system's]
     #[arg(long, value_name = "FILE")]
     issuer_ca: Option<PathBuf>,
-    /// Scope besides openid; repeatable [default: email and profile, and groups and offline_access if the provider lists them]
+    /// Scope besides openid; repeatable [default: email and profile, and groups and offline_access if the provider accepts them]
     #[arg(long = "scope", value_name = "SCOPE")]
     scopes: Vec<String>,
     /// Additional parameter of the authorization request, such as prompt=consent; repeatable
@@ -104,29 +107,50 @@ pub async fn login(context: &Context, args: LoginArgs) -> Result<(), CliError> {
     let store = context.login_store(&settings).ok_or_else(|| {
         CliError::Usage("signing in needs a home directory and a ledger's configuration; give --config".to_owned())
     })?;
-    let (role, no_open, wait) = (args.role.map_or("", Role::as_str), args.no_open, args.wait);
+    let (role, no_open, device, wait) = (args.role.map_or("", Role::as_str), args.no_open, args.device, args.wait);
     let mut profile = args.profile(&store, settings.tenant.clone())?;
     let ledger = store.ledger(settings, &profile.tenant)?;
-    let (listener, redirect_uri) = redirect::listen(profile.redirect_url.as_deref()).await?;
+    let redirect = if device { None } else { Some(Redirect::listen(profile.redirect_url.as_deref(), no_open).await?) };
     let provider = Provider::discover(&profile.registration).await?;
-    let attempt = Arc::new(Attempt::new(&Secret::random()?, "", redirect_uri));
-    let url = provider.authorization_url(&attempt)?;
-    warn(&format!("Sign in at: {url}"));
-    if no_open {
-        warn("A browser on another machine ends at a page that does not load. Paste that page's address here.");
-    } else {
-        warn("If your browser is on another machine, start again with --no-open.");
-        open_browser(&url);
-    }
-    let response = redirect::response(listener, attempt.clone(), no_open);
-    let query = tokio::time::timeout(Duration::from_secs(wait), response).await.ok().flatten();
-    let query =
-        query.ok_or_else(|| CliError::Failed(format!("the sign-in was not completed within {wait} seconds")))?;
-    let tokens = provider.redeem(&attempt, &query).await?;
+    let tokens = tokio::time::timeout(Duration::from_secs(wait), authenticate(provider, redirect)).await;
+    let tokens =
+        tokens.map_err(|_| CliError::Failed(format!("the sign-in was not completed within {wait} seconds")))??;
     profile.login = Some(Login::begin(&ledger, tokens, &profile.tenant, role).await?);
     let _lock = store.lock()?;
     store.write(&profile)?;
     profile.login.iter().try_for_each(|login| announce(context, login, &profile.tenant))
+}
+
+/// Signs in at the provider: through the redirect if there is one, and otherwise with the device flow.
+async fn authenticate(mut provider: Provider<'_>, mut redirect: Option<Redirect>) -> Result<Tokens, CliError> {
+    loop {
+        let result = match &mut redirect {
+            Some(redirect) => redirect.sign_in(&provider).await,
+            None => confirm_code(&provider).await,
+        };
+        match result {
+            Err(error) if provider.fall_back(&error).is_some() => {
+                warn(&format!("{error}; trying again with other scopes"))
+            }
+            Err(LoginError::Refused(cause)) if cause.starts_with("invalid_scope") => {
+                let error = LoginError::Refused(cause);
+                return Err(CliError::Failed(format!("{error}; name the client's scopes with --scope")));
+            }
+            result => return Ok(result?),
+        }
+    }
+}
+
+async fn confirm_code(provider: &Provider<'_>) -> Result<Tokens, LoginError> {
+    let mut device = provider.device_code().await?;
+    warn(&format!("Sign in at: {}", device.url));
+    warn(&format!("Enter or confirm this code there: {}", device.user_code));
+    loop {
+        tokio::time::sleep(device.interval()).await;
+        if let Some(tokens) = provider.poll(&mut device).await? {
+            return Ok(tokens);
+        }
+    }
 }
 
 fn announce(context: &Context, login: &Login, tenant: &str) -> Result<(), CliError> {

@@ -4,21 +4,59 @@ use std::io::BufRead;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::sync::Arc;
 
-use assent_login::Attempt;
+use assent_login::{Attempt, LoginError, Provider, Secret, Tokens, open_browser};
 use axum::Router;
 use axum::http::{StatusCode, Uri};
 use axum::routing::get;
 use reqwest::Url;
 use tokio::net::TcpListener;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 
 use crate::terminal::output::{CliError, warn};
 
 const DEFAULT_URL: &str = "http://127.0.0.1/callback";
 const RECEIVED: &str = "Assent has received the response. Close this tab; the terminal shows the result.";
 
+/// The receiver of the provider's responses to one or more attempts.
+pub struct Redirect {
+    uri: String,
+    is_pasted: bool,
+    current: watch::Sender<Arc<Attempt>>,
+    responses: mpsc::Receiver<String>,
+}
+
+impl Redirect {
+    /// Accepts responses at a loopback URL and, if `is_pasted`, on standard input.
+    pub async fn listen(url: Option<&str>, is_pasted: bool) -> Result<Redirect, CliError> {
+        let (listener, uri) = bind(url).await?;
+        let (current, attempts) = watch::channel(new_attempt(&uri)?);
+        Ok(Redirect { uri, is_pasted, current, responses: receive(listener, attempts, is_pasted) })
+    }
+
+    /// Makes one attempt.
+    pub async fn sign_in(&mut self, provider: &Provider<'_>) -> Result<Tokens, LoginError> {
+        let attempt = new_attempt(&self.uri)?;
+        self.current.send_replace(attempt.clone());
+        // A browser may have repeated the response to the previous attempt.
+        while self.responses.try_recv().is_ok() {}
+        let url = provider.authorization_url(&attempt)?;
+        warn(&format!("Sign in at: {url}"));
+        if self.is_pasted {
+            warn("A browser on another machine ends at a page that does not load. Paste that page's address here.");
+        } else {
+            warn("If your browser is on another machine, start again with --device or --no-open.");
+            open_browser(&url);
+        }
+        provider.redeem(&attempt, &self.responses.recv().await.unwrap_or_default()).await
+    }
+}
+
+fn new_attempt(uri: &str) -> Result<Arc<Attempt>, LoginError> {
+    Ok(Arc::new(Attempt::new(&Secret::random()?, "", uri.to_owned())))
+}
+
 /// Listens at a redirect URL, on a free port if it names none. Returns the URL with the port.
-pub async fn listen(url: Option<&str>) -> Result<(TcpListener, String), CliError> {
+async fn bind(url: Option<&str>) -> Result<(TcpListener, String), CliError> {
     let wrong = || {
         CliError::Usage("--redirect-url must begin with http://127.0.0.1, http://localhost or http://[::1]".to_owned())
     };
@@ -35,18 +73,20 @@ pub async fn listen(url: Option<&str>) -> Result<(TcpListener, String), CliError
     Ok((listener, url.into()))
 }
 
-/// The query of the first response to this attempt. Other requests do not end the wait, because any web page can send one.
-pub async fn response(listener: TcpListener, attempt: Arc<Attempt>, reads_input: bool) -> Option<String> {
-    let (sender, mut responses) = mpsc::channel(1);
-    let offer = move |query: &str| attempt.check_state(query).map(|()| drop(sender.try_send(query.to_owned())));
+/// The queries of the responses to the current attempt. Other requests are refused, because any web page can send one.
+fn receive(listener: TcpListener, attempt: watch::Receiver<Arc<Attempt>>, reads_input: bool) -> mpsc::Receiver<String> {
+    let (sender, responses) = mpsc::channel(1);
+    let offer =
+        move |query: &str| attempt.borrow().check_state(query).map(|()| drop(sender.try_send(query.to_owned())));
     if reads_input {
         let offer = offer.clone();
         // Not a task: the runtime would wait for the blocked read when the command exits.
         std::thread::spawn(move || {
             for line in std::io::stdin().lock().lines().map_while(Result::ok).filter(|line| !line.trim().is_empty()) {
-                match offer(Url::parse(line.trim()).ok().as_ref().and_then(Url::query).unwrap_or_default()) {
-                    Ok(()) => return,
-                    Err(error) => warn(&format!("{error}; paste the whole address")),
+                if let Err(error) =
+                    offer(Url::parse(line.trim()).ok().as_ref().and_then(Url::query).unwrap_or_default())
+                {
+                    warn(&format!("{error}; paste the whole address"));
                 }
             }
         });
@@ -58,5 +98,5 @@ pub async fn response(listener: TcpListener, attempt: Arc<Attempt>, reads_input:
         })
     };
     tokio::spawn(axum::serve(listener, Router::new().fallback(get(page))).into_future());
-    responses.recv().await
+    responses
 }
