@@ -32,7 +32,7 @@ const deviceFlow = {
 const provider = new Provider(issuer, {
   clients: [
     { ...cli, client_id: "cli" },
-    { ...web, client_id: "console" },
+    { ...web, client_id: "console", redirect_uris: [...web.redirect_uris, "http://127.0.0.1/tools/assent/sign-in"] },
     { ...cli, client_id: "narrow-cli", scope },
     { ...web, client_id: "narrow-console", scope },
   ],

@@ -15,6 +15,7 @@ use crate::error::StartError;
 use crate::followers::Followers;
 use crate::limits::LEDGER_TIMEOUT;
 use crate::session::store::Sessions;
+use crate::session::vault::Vault;
 use crate::site::Site;
 
 /// The console's shared state. Cheap to clone.
@@ -27,7 +28,7 @@ struct Shared {
     pinned: Option<(Origin, PublicKey)>,
     monitor: Option<Connection>,
     followers: Followers,
-    sessions: Sessions,
+    sessions: Arc<Sessions>,
     oidc: Option<(Registration, Secret)>,
     stopping: CancellationToken,
 }
@@ -43,16 +44,21 @@ impl App {
         let monitor = config.monitor_token_file.clone().map(|token| Connection::new(&config.config, Some(token)));
         let (monitor, pinned) = (monitor.transpose()?, Settings::read(&config.config)?.pinned()?);
         let stopping = CancellationToken::new();
-        let sessions = Sessions::new(Connection::new(&config.config, None)?, config.session_lifetime, stopping.clone());
+        let oidc = config.oidc.registration();
+        let wrap = |error: LoginError| StartError(error.to_string());
+        oidc.iter().try_for_each(Registration::check).map_err(wrap)?;
+        let (mut vault, mut key) = (None, Secret::random().map_err(wrap)?);
+        if let Some(directory) = config.oidc.shared_dir.as_ref().or(config.data_dir.as_ref()) {
+            let ledger = pinned.as_ref().map(|(origin, root_key)| format!("{origin} {root_key}")).unwrap_or_default();
+            let unusable = |error| StartError::at(directory, error);
+            key =
+                vault.insert(Vault::open(directory, ledger).map_err(unusable)?).attempt_key(&key).map_err(unusable)?;
+        }
+        let provider = oidc.clone().map(|registration| (registration, config.oidc.tenants.clone()));
+        let oidc = oidc.map(|registration| (registration, key));
+        let ledger = Connection::new(&config.config, None)?;
+        let sessions = Arc::new(Sessions::new(ledger, provider, vault, config.session_lifetime, stopping.clone()));
         let followers = Followers::new(&config, site.public_url())?;
-        let keyed =
-            |registration: Registration| registration.check().and(Secret::random()).map(|key| (registration, key));
-        let oidc = config
-            .oidc
-            .registration()
-            .map(keyed)
-            .transpose()
-            .map_err(|error: LoginError| StartError(error.to_string()))?;
         Ok(App(Arc::new(Shared { config, oidc, site, pinned, monitor, followers, sessions, stopping })))
     }
 
@@ -94,7 +100,7 @@ impl App {
         &self.0.site
     }
 
-    pub(crate) fn sessions(&self) -> &Sessions {
+    pub(crate) fn sessions(&self) -> &Arc<Sessions> {
         &self.0.sessions
     }
 }

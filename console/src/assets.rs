@@ -1,5 +1,6 @@
 //! The pages, scripts and styles of `web/`, which `build.rs` embeds.
 
+use std::borrow::Cow;
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
@@ -44,10 +45,17 @@ pub async fn serve(State(app): State<App>, method: Method, uri: Uri, headers: He
         _ => ("index.html", StatusCode::NOT_FOUND),
     };
     let (asset, tag) = BY_PATH.get(file).ok_or_else(missing)?;
+    let base = app.site().base();
+    let (mut tag, mut body) = (tag.clone(), Cow::Borrowed(asset.bytes));
+    // Scripts find the base in their own address, so only the page has to name it.
+    if file == "index.html" && !base.is_empty() {
+        body = String::from_utf8_lossy(asset.bytes).replace("=\"/", &format!("=\"{base}/")).into_bytes().into();
+        tag = format!("\"{}\"", sha256(&[&body]));
+    }
     // `no-cache` revalidates, so that a browser never mixes the scripts of two releases.
     let caching = [(ETAG, tag.as_str()), (CACHE_CONTROL, "no-cache")];
-    if status.is_success() && headers.get(IF_NONE_MATCH).is_some_and(|known| known == tag) {
+    if status.is_success() && headers.get(IF_NONE_MATCH).is_some_and(|known| *known == tag) {
         return Ok((StatusCode::NOT_MODIFIED, caching).into_response());
     }
-    Ok((status, caching, [(CONTENT_TYPE, asset.media_type)], asset.bytes).into_response())
+    Ok((status, caching, [(CONTENT_TYPE, asset.media_type)], body).into_response())
 }

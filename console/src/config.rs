@@ -19,7 +19,7 @@ pub struct Config {
     /// Address to listen on [default: 127.0.0.1:7480, or a free port if that one is taken]
     #[arg(long, value_name = "IP:PORT")]
     pub listen: Option<SocketAddr>,
-    /// Address at which people reach the console, such as https://assent.example.com; required unless it listens on loopback
+    /// Address at which people reach the console, such as https://assent.example.com or https://example.com/assent; required unless it listens on loopback
     #[arg(long, value_name = "URL")]
     pub public_url: Option<PublicUrl>,
     /// Serve HTTPS with this PEM certificate chain, which is reloaded when it changes
@@ -31,7 +31,7 @@ pub struct Config {
     /// Token of the console's own credential, with the role monitor; activity, run timelines and notifications need it
     #[arg(long, value_name = "FILE")]
     pub monitor_token_file: Option<PathBuf>,
-    /// Directory for the index and the state of notifications
+    /// Directory for the index, encrypted sign-ins and the state of notifications
     #[arg(long, value_name = "DIR")]
     pub data_dir: Option<PathBuf>,
     /// The index, notifications and metrics.

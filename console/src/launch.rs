@@ -49,7 +49,7 @@ pub async fn claim(config: &Config) -> Result<Claim, StartError> {
             Err(TryLockError::WouldBlock) => {}
         }
         if let Some(link) = fs::read_to_string(directory.join(LINK_FILE)).ok().filter(|_| !config.sign_in.is_empty()) {
-            present(config, link.split("/sign-in").next().unwrap_or_default(), Some(&link));
+            present(config, link.split("/sign-in#").next().unwrap_or_default(), Some(&link));
             eprintln!("The console is already running.");
             return Ok(Claim::AlreadyRunning);
         }

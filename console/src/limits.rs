@@ -23,6 +23,8 @@ pub const LEDGER_TIMEOUT: Duration = Duration::from_secs(15);
 pub const SESSIONS_MAX: usize = 4096;
 /// Most sessions of one credential, so that one person cannot displace the others.
 pub const SESSIONS_PER_CREDENTIAL_MAX: usize = 32;
+/// Most cookies of the session's name that are tried in one request; each costs a file look-up.
+pub(crate) const COOKIES_MAX: usize = 32;
 /// Longest configurable lifetime of a session.
 pub const SESSION_LIFETIME_MAX: Duration = Duration::from_secs(30 * 86_400);
 /// How often the ledger is asked whether a session's credentials are still valid.
@@ -31,6 +33,12 @@ pub const RECHECK_INTERVAL: Duration = Duration::from_secs(2);
 pub const RECHECK_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long a session is served after its last confirmation, while the ledger does not respond.
 pub const UNCONFIRMED_MAX: Duration = Duration::from_secs(10);
+/// How often a sign-in is checked for a due renewal.
+pub(crate) const RENEWAL_POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// Longest wait for another replica's renewal of the same sign-in.
+pub(crate) const RENEWAL_WAIT: Duration = Duration::from_secs(40);
+/// How far the console's clock may be ahead of the ledger's when it searches for a revocation.
+pub(crate) const CLOCK_SKEW_MICROS: u64 = 600 * 1_000_000;
 /// How long a one-time link is valid.
 pub const LINK_LIFETIME: Duration = Duration::from_secs(600);
 

@@ -1,13 +1,16 @@
-//! The flags for signing in with an OpenID Connect provider.
+//! The flags for sign-ins: where replicas share them, and the OpenID Connect provider.
 
 use std::path::PathBuf;
 
 use assent_login::Registration;
 use clap::Args;
 
-/// The console's registration at a provider.
+/// The console's registration at a provider, and the directory of its replicas.
 #[derive(Debug, Args)]
 pub struct OidcOptions {
+    /// Directory that all replicas share, for sign-ins and the record of sent notifications; it must support file locks
+    #[arg(long, value_name = "DIR")]
+    pub(crate) shared_dir: Option<PathBuf>,
     /// Let people sign in with this OpenID Connect provider; register the console's address and /sign-in as the redirect
     #[arg(long = "oidc-issuer", value_name = "URL", requires_all = ["client_id", "tenants"])]
     issuer: Option<String>,

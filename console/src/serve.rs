@@ -1,5 +1,6 @@
 //! The console's life as a process: start, signals and shutdown.
 
+use axum::extract::{Request, State};
 use axum::routing::get;
 use axum::{Router, middleware};
 use tokio::signal::unix::{SignalKind, signal};
@@ -7,6 +8,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use crate::app::App;
 use crate::config::Config;
 use crate::error::StartError;
+use crate::limits::DRAIN_TIMEOUT;
 use crate::site::Site;
 use crate::{api, assets, followers, guard, launch, listen, tls};
 
@@ -34,6 +36,7 @@ pub async fn run(config: Config) -> Result<(), StartError> {
     }
     app.stopping().cancel();
     let _ = tokio::join!(server, followers, links);
+    let _ = tokio::time::timeout(DRAIN_TIMEOUT, app.sessions().renewals.write()).await;
     Ok(())
 }
 
@@ -42,5 +45,17 @@ fn router(app: &App) -> Result<Router, StartError> {
     let routes = api::routes(app).merge(demo).fallback(assets::serve);
     let guarded = routes.layer(middleware::from_fn_with_state(app.clone(), guard::guard));
     // Outside the guard, because probes address a pod by its IP. It does not depend on the ledger, whose outage the console must show.
-    Ok(guarded.route("/healthz", get(async || "ok\n")).with_state(app.clone()))
+    let routes = guarded.route("/healthz", get(async || "ok\n")).with_state(app.clone());
+    // A layer runs after its own router has chosen a route, so the routes are in an inner one.
+    Ok(Router::new().fallback_service(routes).layer(middleware::map_request_with_state(app.clone(), strip_base)))
+}
+
+/// Removes the path of `--public-url`, unless the proxy has done that.
+async fn strip_base(State(app): State<App>, mut request: Request) -> Request {
+    let rest = request.uri().path_and_query().and_then(|target| target.as_str().strip_prefix(app.site().base()));
+    let rest = rest.filter(|rest| rest.is_empty() || rest.starts_with(['/', '?']));
+    if let Some(Ok(uri)) = rest.map(|rest| format!("/{}", rest.strip_prefix('/').unwrap_or(rest)).parse()) {
+        *request.uri_mut() = uri;
+    }
+    request
 }

@@ -8,9 +8,12 @@ use url::Url;
 
 use crate::error::StartError;
 
-/// The address at which people reach the console: a scheme, a host and a port.
+/// The address at which people reach the console: a scheme, a host, a port and a path.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PublicUrl(String);
+pub struct PublicUrl {
+    origin: String,
+    base: String,
+}
 
 impl FromStr for PublicUrl {
     type Err = &'static str;
@@ -18,12 +21,19 @@ impl FromStr for PublicUrl {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let url = Url::parse(text).map_err(|_| "give a URL such as https://assent.example.com")?;
         let origin = url.origin().ascii_serialization();
-        if url.as_str().strip_suffix('/') != Some(origin.as_str()) {
-            return Err("give only scheme, host and port, such as https://assent.example.com");
+        if url.as_str().strip_prefix(&origin) != Some(url.path()) {
+            return Err("give only scheme, host, port and path, such as https://example.com/assent");
+        }
+        let base = url.path().strip_suffix('/').unwrap_or(url.path()).to_owned();
+        // The path goes into markup and a cookie unescaped.
+        let is_plain =
+            |part: &str| !part.is_empty() && part.bytes().all(|b| b.is_ascii_alphanumeric() || b"-._~".contains(&b));
+        if !base.split('/').skip(1).all(is_plain) {
+            return Err("the parts of the path may contain only letters, digits and - . _ ~");
         }
         match url.scheme() {
-            "https" => Ok(PublicUrl(origin)),
-            "http" if is_loopback(&url) => Ok(PublicUrl(origin)),
+            "https" => Ok(PublicUrl { origin, base }),
+            "http" if is_loopback(&url) => Ok(PublicUrl { origin, base }),
             _ => Err("use https: people send their tokens to this address"),
         }
     }
@@ -54,14 +64,17 @@ impl WebOrigin {
 #[derive(Debug, Clone)]
 pub struct Site {
     public: WebOrigin,
+    url: String,
+    base: String,
     serves_tls: bool,
 }
 
 impl Site {
     /// The site of a console that listens on `address`.
     pub fn new(address: SocketAddr, public: Option<&PublicUrl>, serves_tls: bool) -> Result<Site, StartError> {
+        let base = public.map(|url| url.base.clone()).unwrap_or_default();
         let public = match public {
-            Some(url) => url.0.clone(),
+            Some(url) => url.origin.clone(),
             None if address.ip().is_loopback() => format!("{}://{address}", scheme(serves_tls)),
             None => {
                 return Err(StartError(format!(
@@ -69,12 +82,17 @@ impl Site {
                 )));
             }
         };
-        Ok(Site { public: WebOrigin(public), serves_tls })
+        Ok(Site { url: format!("{public}{base}"), base, public: WebOrigin(public), serves_tls })
     }
 
     /// The public address, without a trailing slash.
     pub fn public_url(&self) -> &str {
-        self.public.as_str()
+        &self.url
+    }
+
+    /// The path of the public address: empty, or one such as `/assent`.
+    pub fn base(&self) -> &str {
+        &self.base
     }
 
     /// Whether a proxy terminates TLS in front of the console.

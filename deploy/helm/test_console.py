@@ -89,10 +89,30 @@ class Console(unittest.TestCase):
         ingress = one(render(MOST), "Ingress", CONSOLE)["spec"]
         self.assertEqual(ingress["tls"], [{"hosts": ["assent.example"], "secretName": "public"}])
 
+    def test_replicas_share_one_claim_under_a_path(self) -> None:
+        console = {"replicas": 2, "sharedClaim": "common", "url": "https://example.com/tools/assent/"}
+        manifests = render(merged(MOST, {"console": console}))
+        workload = one(manifests, "StatefulSet", CONSOLE)
+        kubernetes_validate.validate(workload, "1.30", strict=True)
+        spec = workload["spec"]["template"]["spec"]
+        self.assertEqual(
+            [v["persistentVolumeClaim"] for v in spec["volumes"] if "persistentVolumeClaim" in v],
+            [{"claimName": "common"}],
+        )
+        self.assertIn("--shared-dir=/shared/console", spec["containers"][0]["args"])
+        self.assertEqual(
+            workload["spec"]["volumeClaimTemplates"][0]["spec"],
+            one(render(MOST), "PersistentVolumeClaim", CONSOLE)["spec"],
+        )
+        self.assertEqual(
+            one(manifests, "Ingress", CONSOLE)["spec"]["rules"][0]["http"]["paths"][0]["path"], "/tools/assent"
+        )
+
     def test_what_cannot_work_is_explained(self) -> None:
         changes: Values
         for changes, words in (
             ({"console": {"monitorSecret": ""}}, "--role monitor"),
+            ({"console": {"replicas": 2}}, "console.sharedClaim"),
             ({"console": {"url": "http://assent.example"}}, "url"),
             ({"console": {"oidc": {"issuer": "https://id.example"}}}, "console.networkPolicy.egress"),
             ({"console": {"ingress": {"enabled": True}}}, "console.url"),

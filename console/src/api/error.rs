@@ -32,7 +32,8 @@ impl ApiError {
 
     /// 401: the request has no open session.
     pub fn signed_out() -> ApiError {
-        let message = "you are not signed in: the session expired, the console restarted, or the credential was revoked; sign in again";
+        let message =
+            "you are not signed in: the session ended or expired, or the credential was revoked; sign in again";
         ApiError::new(StatusCode::UNAUTHORIZED, "signed_out", message)
     }
 
@@ -54,6 +55,14 @@ impl ApiError {
     /// 503: the request may succeed later.
     pub fn unavailable(message: impl Into<String>) -> ApiError {
         ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "unavailable", message)
+    }
+
+    /// 503: the stored sessions are inaccessible. The cause is only logged, because it may name a path.
+    pub(crate) fn session_storage(error: std::io::Error) -> ApiError {
+        tracing::error!(%error, "cannot use the directory of sessions");
+        ApiError::unavailable(
+            "the console cannot use its stored sessions; try again, and tell its operator if this lasts",
+        )
     }
 
     /// 500: a fault of the console.

@@ -18,7 +18,8 @@ use super::extract::Json;
 use super::session::{charge, open, web_origin};
 use crate::app::App;
 use crate::limits::LOGIN_BYTES_MAX;
-use crate::session::{Token, renewal};
+use crate::session::Token;
+use crate::session::renewal::Renewal;
 
 pub fn routes() -> Router<App> {
     Router::new()
@@ -59,7 +60,10 @@ fn oidc(app: &App) -> Result<&(Registration, Secret), ApiError> {
 
 fn attempt<'a>(app: &'a App, parts: &Parts, handle: &str) -> Result<(&'a Registration, Attempt), ApiError> {
     let (registration, key) = oidc(app)?;
-    Ok((registration, Attempt::new(key, handle, format!("{}/sign-in", web_origin(parts)?.as_str()))))
+    Ok((
+        registration,
+        Attempt::new(key, handle, format!("{}{}/sign-in", web_origin(parts)?.as_str(), app.site().base())),
+    ))
 }
 
 /// The provider's address and the tab's handle. The handle ends with the number of refused attempts, so that any replica can continue.
@@ -85,20 +89,20 @@ async fn finish(State(app): State<App>, parts: Parts, Json(body): Json<Callback>
     let refusals: u8 = body.handle.rsplit_once('.').and_then(|(_, count)| count.parse().ok()).unwrap_or_default();
     let mut provider = Provider::discover(registration).await?.after_refusals(refusals);
     let tokens = match provider.redeem(&attempt, &body.query).await {
-        Err(error) if provider.falls_back(&error) => {
+        Ok(tokens) => tokens,
+        Err(error) => {
+            let Some(refusals) = provider.fall_back(&error) else { return Err(error.into()) };
             tracing::info!(%error, "trying other scopes; --oidc-scope saves this step");
-            return Ok(departure(&app, &parts, &provider, refusals.saturating_add(1))?.into_response());
+            return Ok(departure(&app, &parts, &provider, refusals)?.into_response());
         }
-        result => result?,
     };
     let login = Login::begin(&sessions.ledger(), tokens, &body.tenant, &body.role).await?;
     let credentials = sessions.identify(Vec::from_iter(Token::parse(login.credential.token.expose()))).await?;
     // The start and each refused attempt were charged too.
     (0..refusals.saturating_add(2)).for_each(|_| sessions.throttle.refund(address));
-    let (session, cookie, description) = open(&app, &parts, credentials).await?;
-    let own = &login.credential;
-    let result =
-        json!({"key": description.get("key"), "roles": own.roles, "lacks_verified_email": own.lacks_verified_email});
-    tokio::spawn(renewal::run(session, login, registration.clone()));
+    let (roles, lacks_verified_email) = (login.credential.roles.clone(), login.credential.lacks_verified_email);
+    let (cookie, description) =
+        open(&app, &parts, credentials, Some(Renewal::new(login, registration, body.tenant))).await?;
+    let result = json!({"key": description.get("key"), "roles": roles, "lacks_verified_email": lacks_verified_email});
     Ok(([(SET_COOKIE, cookie)], Json(result)).into_response())
 }

@@ -1,7 +1,6 @@
 //! Signing in and out, and what the signed-in person may do.
 
 use std::net::{IpAddr, SocketAddr};
-use std::sync::Arc;
 use std::time::Duration;
 
 use assent_sdk::{ClientError, Deadline, v1};
@@ -19,7 +18,7 @@ use super::error::ApiError;
 use super::extract::Json;
 use crate::app::App;
 use crate::limits::{LIST_PAGE, RECHECK_TIMEOUT, SIGN_IN_BYTES_MAX, TENANTS_MAX};
-use crate::session::store::Session;
+use crate::session::renewal::Renewal;
 use crate::session::{Credential, Person, Role, Token, UnconfirmedPerson, cookie, session_of};
 use crate::site::WebOrigin;
 
@@ -84,31 +83,33 @@ pub(super) fn charge(app: &App, parts: &Parts) -> Result<IpAddr, ApiError> {
 
 /// Begins a session in place of the request's own, and responds with its cookie and key.
 pub async fn begin(app: &App, parts: &Parts, credentials: Vec<Credential>) -> Result<Response, ApiError> {
-    let (_, cookie, description) = open(app, parts, credentials).await?;
+    let (cookie, description) = open(app, parts, credentials, None).await?;
     Ok(([(SET_COOKIE, cookie)], Json(description)).into_response())
 }
 
-/// A new session in place of the request's own, with its cookie and its description.
+/// The cookie and the description of a new session in place of the request's own.
 pub(super) async fn open(
     app: &App,
     parts: &Parts,
     credentials: Vec<Credential>,
-) -> Result<(Arc<Session>, String, Value), ApiError> {
-    if let Some(previous) = session_of(parts, app) {
-        app.sessions().end(&previous);
+    renewal: Option<Renewal>,
+) -> Result<(String, Value), ApiError> {
+    if let Some(previous) = session_of(parts, app).await? {
+        app.sessions().end(&previous).await?;
     }
-    let grant = app.sessions().begin(credentials)?;
+    let grant = app.sessions().begin(credentials, renewal).await?;
     let person = Person::of(&grant.session)?;
     tracing::info!(credential = ?person.name, tenant = person.tenant.as_deref().unwrap_or("-"), "signed in");
-    let cookie = cookie::set(web_origin(parts)?, &grant.cookie, app.config().session_lifetime);
-    Ok((grant.session, cookie, describe(app, &person, Some(&grant.key)).await))
+    let cookie = cookie::set(web_origin(parts)?, app.site().base(), &grant.cookie, app.config().session_lifetime);
+    Ok((cookie, describe(app, &person, Some(&grant.key)).await))
 }
 
 async fn sign_out(State(app): State<App>, parts: Parts) -> Result<Response, ApiError> {
-    if let Some(session) = session_of(&parts, &app) {
-        app.sessions().end(&session);
+    if let Some(session) = session_of(&parts, &app).await? {
+        app.sessions().end(&session).await?;
     }
-    Ok(([(SET_COOKIE, cookie::set(web_origin(&parts)?, "", Duration::ZERO))], Json(json!({}))).into_response())
+    Ok(([(SET_COOKIE, cookie::set(web_origin(&parts)?, app.site().base(), "", Duration::ZERO))], Json(json!({})))
+        .into_response())
 }
 
 pub(super) fn web_origin(parts: &Parts) -> Result<&WebOrigin, ApiError> {

@@ -6,7 +6,7 @@ use assent_ledger::hash::hex32;
 use assent_sdk::{Client, ClientError, Deadline, v1};
 use serde::de::IntoDeserializer;
 use serde::de::value::Error;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use zeroize::Zeroizing;
 
 /// The tenant of ledger-wide credentials.
@@ -58,9 +58,23 @@ impl Token {
     }
 }
 
-/// A token with its registration.
-#[derive(Clone)]
+/// The token of a stored credential.
+mod stored {
+    use super::*;
+
+    pub fn serialize<S: Serializer>(token: &Arc<RwLock<Token>>, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&token.read().unwrap_or_else(PoisonError::into_inner).0)
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Arc<RwLock<Token>>, D::Error> {
+        String::deserialize(deserializer).map(|text| Arc::new(Token(Zeroizing::new(text)).into()))
+    }
+}
+
+/// A token with its registration. Serialize it only to encrypt it.
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Credential {
+    #[serde(with = "stored")]
     token: Arc<RwLock<Token>>,
     pub role: Role,
     /// `None` for a ledger-wide credential.

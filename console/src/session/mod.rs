@@ -1,4 +1,4 @@
-//! Who is signed in. Sessions live in memory only, and a browser never gets a ledger token.
+//! Who is signed in. Stored sessions are encrypted, and a browser never gets a ledger token.
 //!
 //! A session has two secrets. One is an `HttpOnly` cookie, which scripts cannot read but which browsers send to every port of the host. The
 //! other is a key that the page keeps in its origin's storage, which other ports cannot read. A request needs both.
@@ -11,6 +11,7 @@ pub(crate) mod renewal;
 mod secret;
 pub(crate) mod store;
 pub(crate) mod throttle;
+pub(crate) mod vault;
 
 pub use credential::Role;
 pub(crate) use credential::{Credential, Token};

@@ -12,7 +12,7 @@ use super::store::Session;
 use super::{KEY_HEADER, cookie};
 use crate::api::error::ApiError;
 use crate::app::App;
-use crate::limits::RECHECK_INTERVAL;
+use crate::limits::{COOKIES_MAX, RECHECK_INTERVAL};
 use crate::site::WebOrigin;
 
 /// A signed-in person, whose credential the ledger has confirmed within the last seconds.
@@ -96,25 +96,31 @@ impl Person {
                 let _ = self.session.confirm().await;
             }
         };
-        self.session.ended.run_until_cancelled(watch).await;
+        self.session.stopping.run_until_cancelled(self.session.ended.run_until_cancelled(watch)).await;
     }
 }
 
 /// The session of a request, if it has an open one.
-pub(crate) fn session_of(parts: &Parts, app: &App) -> Option<Arc<Session>> {
+pub(crate) async fn session_of(parts: &Parts, app: &App) -> Result<Option<Arc<Session>>, ApiError> {
     let in_header = parts.headers.get(KEY_HEADER).and_then(|value| value.to_str().ok());
     // Event streams and downloads cannot set a header.
     let in_query = || parts.uri.query()?.split('&').find_map(|pair| pair.strip_prefix("key="));
-    let key = in_header.or_else(|| in_query().filter(|_| parts.method.is_safe()))?;
-    cookie::values(parts.extensions.get::<WebOrigin>()?, &parts.headers)
-        .find_map(|cookie| app.sessions().find(cookie, key))
+    let key = in_header.or_else(|| in_query().filter(|_| parts.method.is_safe()));
+    let (Some(key), Some(origin)) = (key, parts.extensions.get::<WebOrigin>()) else { return Ok(None) };
+    let cookies: Vec<&str> = cookie::values(origin, app.site().base(), &parts.headers).take(COOKIES_MAX).collect();
+    for cookie in cookies {
+        if let Some(session) = app.sessions().find(cookie, key).await? {
+            return Ok(Some(session));
+        }
+    }
+    Ok(None)
 }
 
 impl FromRequestParts<App> for Person {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Person, ApiError> {
-        let session = session_of(parts, app).ok_or_else(ApiError::signed_out)?;
+        let session = session_of(parts, app).await?.ok_or_else(ApiError::signed_out)?;
         session.confirm().await?;
         Person::of(&session)
     }
@@ -124,7 +130,7 @@ impl FromRequestParts<App> for UnconfirmedPerson {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<UnconfirmedPerson, ApiError> {
-        let session = session_of(parts, app).ok_or_else(ApiError::signed_out)?;
+        let session = session_of(parts, app).await?.ok_or_else(ApiError::signed_out)?;
         session.confirm_leniently().await?;
         Person::of(&session).map(UnconfirmedPerson)
     }

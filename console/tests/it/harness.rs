@@ -141,6 +141,15 @@ impl World {
         self.console = Some(console);
     }
 
+    /// Starts another console with its own data directory, and returns it with its address.
+    pub async fn start_replica(&self, flags: &[&str]) -> (Process, String) {
+        let [out, log] = ["replica.out", "replica.log"].map(|name| self.dir.path().join(name));
+        let command = self.command(&[flags, &["--data-dir", "replica"]].concat());
+        let replica = Process::start_apart(command, "assent-console", &out, &log).unwrap();
+        let printed = || Some(fs::read_to_string(&out).ok()?.strip_prefix("Console: ")?.strip_suffix('\n')?.to_owned());
+        (replica, eventually(|| std::future::ready(printed())).await)
+    }
+
     pub async fn stop_console(&mut self) {
         if let Some(mut console) = self.console.take() {
             assert!(console.terminate(PATIENCE).await.unwrap().success(), "{}", console.log_tail());

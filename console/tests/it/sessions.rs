@@ -55,6 +55,85 @@ async fn a_session_needs_both_secrets_and_ends_with_sign_out_revocation_or_expir
     signed_out(&world.sign_in("approver").await).await;
 }
 
+/// A browser's request to another process. `Host` stays the same, as behind a proxy, because the cookie's name has the port.
+async fn status_at(url: &str, browser: &Browser, method: Method) -> u16 {
+    let request = Browser { url: url.to_owned(), ..browser.clone() }.request(method, "/api/session");
+    Reply::to(request.header("host", browser.url.trim_start_matches("http://"))).await.status
+}
+
+#[tokio::test]
+async fn stored_sessions_are_encrypted_and_outlast_a_restart_unless_they_have_ended() {
+    let mut world = World::start().await;
+    let (ada, alan, otto) =
+        (world.sign_in("approver").await, world.sign_in("admin").await, world.sign_in("other-admin").await);
+    assert_eq!(status_at(&world.url, &otto, Method::DELETE).await, 200);
+    world.stop_console().await;
+    let directory = world.dir.path().join("console/sessions");
+    let files = || fs::read_dir(&directory).unwrap().map(|entry| entry.unwrap().path());
+    let stored: String =
+        files().map(|file| format!("{file:?}{}", String::from_utf8_lossy(&fs::read(&file).unwrap()))).collect();
+    assert_eq!(stored.matches(".session").count(), 2);
+    for secret in [&world.token("approver"), &ada.key, ada.cookie.split_once('=').unwrap().1, "approver"] {
+        assert!(!stored.contains(secret));
+    }
+    revoke(&world, "admin").await;
+
+    world.start_console(&[]).await;
+    let mixed = Browser { key: alan.key.clone(), ..ada.clone() };
+    for (browser, status) in [(&mixed, 401), (&ada, 200), (&mixed, 401), (&alan, 401), (&otto, 401)] {
+        assert_eq!(status_at(&world.url, browser, Method::GET).await, status);
+    }
+    let damaged = world.sign_in("auditor").await;
+    let newest = files().max_by_key(|file| file.metadata().unwrap().modified().unwrap()).unwrap();
+    fs::write(&newest, &fs::read(&newest).unwrap()[..60]).unwrap();
+    world.start_console(&[]).await;
+    assert_eq!(status_at(&world.url, &damaged, Method::GET).await, 401);
+    world.start_console(&["--session-lifetime", "1s"]).await;
+    eventually(|| async { (status_at(&world.url, &ada, Method::GET).await == 401).then_some(()) }).await;
+}
+
+#[tokio::test]
+async fn signing_out_on_one_replica_ends_the_session_and_its_stream_on_the_other() {
+    let flags = ["--shared-dir", "shared"];
+    let world = World::with_flags(&flags).await;
+    let (_replica, url) = world.start_replica(&flags).await;
+    let (ada, otto) = (world.sign_in("approver").await, world.sign_in("other-admin").await);
+    let stream = ada.request(Method::GET, "/api/events").send().await.unwrap();
+    assert_eq!(status_at(&url, &ada, Method::GET).await, 200);
+    assert_eq!(status_at(&url, &ada, Method::DELETE).await, 200);
+    assert!(stream.text().await.unwrap().contains("event: signed_out"));
+    assert_eq!(status_at(&url, &otto, Method::GET).await, 200);
+    assert_eq!(status_at(&world.url, &otto, Method::DELETE).await, 200);
+    assert_eq!((status_at(&url, &otto, Method::GET).await, ada.get("/api/approvals").await.status), (401, 401));
+}
+
+#[tokio::test]
+async fn under_a_path_the_page_and_the_cookie_name_it() {
+    let mut world = World::without_console().await;
+    for wrong in
+        ["https://example.com/a;b", "https://example.com/a//b", "https://example.com/a?b", "https://me@example.com/a"]
+    {
+        assert_eq!(world.command(&["--public-url", wrong]).output().unwrap().status.code(), Some(2), "{wrong}");
+    }
+    let listen = format!("127.0.0.1:{}", ports::free(1).unwrap()[0]);
+    world.start_console(&["--listen", &listen, "--public-url", "https://example.com/approvals/"]).await;
+    assert_eq!(world.url, "https://example.com/approvals");
+    let proxy = Browser { url: format!("http://{listen}"), ..world.visitor() };
+    for page in ["/approvals", "/approvals?a=b", "/approvals/approvals/1", "/runs"] {
+        let reply = proxy.get(page).await;
+        assert!(reply.status == 200 && reply.text.contains(r#"src="/approvals/assets/app.js""#), "{page}");
+    }
+    assert_eq!((proxy.get("/approvalsx").await.status, proxy.get("/healthz").await.status), (404, 200));
+    let request = |origin| {
+        let request = proxy.request(Method::POST, "/approvals/api/session").header("host", "example.com");
+        Reply::to(request.header("origin", origin).body(json!({"token": world.token("admin")}).to_string()))
+    };
+    assert_eq!(request("https://other.example").await.error(), (403, "cross_site"));
+    let reply = request("https://example.com").await;
+    let cookie = reply.header("set-cookie");
+    assert!(cookie.starts_with("__Secure-") && cookie.contains("; Path=/approvals/api; Secure;"), "{reply:?}");
+}
+
 #[tokio::test]
 async fn a_link_signs_in_once_and_a_second_start_hands_out_another() {
     let flags = ["--sign-in", "keys/admin.token", "--sign-in", "keys/approver.token"];

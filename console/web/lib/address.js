@@ -1,12 +1,13 @@
-// The browser's address as a store, and query strings.
+// The browser's address, without the console's base path, as a store, and query strings.
 
+import { withoutBase } from "./base.js";
 import { Store } from "./store.js";
 
 /** @typedef {Record<string, string | number | boolean | null | undefined>} Query */
 
-export const address = new Store(new URL(location.href));
+export const address = new Store(withoutBase(location.href));
 
-addEventListener("popstate", () => address.set(new URL(location.href)));
+addEventListener("popstate", () => address.set(withoutBase(location.href)));
 
 /**
  * Appends a query to a path, without its empty values.

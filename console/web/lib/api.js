@@ -1,6 +1,7 @@
 // Requests to the console's JSON API.
 
 import { withQuery } from "./address.js";
+import { withBase } from "./base.js";
 import { READ_TIMEOUT_MS } from "./limits.js";
 import { currentTenant, endSession, session, sessionEnded, sessionKey } from "./session.js";
 
@@ -41,7 +42,8 @@ async function send(method, url, body, signal) {
   const headers = { "X-Assent-Console": key, ...(!reads && { "Content-Type": "application/json" }) };
   let response;
   try {
-    response = await fetch(url, { method, headers, signal, body: reads ? undefined : JSON.stringify(body ?? {}) });
+    const text = reads ? undefined : JSON.stringify(body ?? {});
+    response = await fetch(withBase(url), { method, headers, signal, body: text });
   } catch {
     throw new ApiError(0, "unreachable", reads ? READ_FAILED : ACTION_UNKNOWN);
   }

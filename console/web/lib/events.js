@@ -1,6 +1,7 @@
 // Live events. Tabs share few streams, because browsers allow only six HTTP/1.1 connections to a host.
 
 import { apiUrl, refreshSession } from "./api.js";
+import { withBase } from "./base.js";
 import { POLL_MS, RECONNECT_MAX_MS, STREAMS_MAX } from "./limits.js";
 import { useEffect, useRef } from "./preact.js";
 import { sessionKey } from "./session.js";
@@ -166,7 +167,7 @@ async function alone(url, signal) {
  * @returns {() => void} a function that stops it
  */
 export function connect(inBackground) {
-  const url = apiUrl("/api/events", { key: sessionKey.value });
+  const url = withBase(apiUrl("/api/events", { key: sessionKey.value }));
   /** @type {AbortController | null} */
   let active = null;
 

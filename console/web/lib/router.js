@@ -1,6 +1,7 @@
 // Navigation without page loads.
 
 import { address, withQuery } from "./address.js";
+import { BASE, isUnderBase, withoutBase } from "./base.js";
 import { currentTenant, session } from "./session.js";
 import { useStore } from "./store.js";
 
@@ -11,9 +12,10 @@ import { useStore } from "./store.js";
  * @param {{ replace?: boolean }} [options]
  */
 export function navigate(to, { replace = false } = {}) {
-  const url = new URL(to, location.href);
-  if (replace || url.href === location.href) history.replaceState(null, "", url);
-  else history.pushState(null, "", url);
+  const url = new URL(to, address.value);
+  const shown = url.origin + BASE + url.pathname + url.search + url.hash;
+  if (replace || shown === location.href) history.replaceState(null, "", shown);
+  else history.pushState(null, "", shown);
   address.set(url);
 }
 
@@ -50,8 +52,9 @@ export function routeLinks() {
       return;
     const link = event.target instanceof Element ? event.target.closest("a") : null;
     if (!link || link.origin !== location.origin || link.target || link.hash || link.hasAttribute("download")) return;
-    if (/^\/(api|assets)\//.test(link.pathname)) return;
+    const url = withoutBase(link.href);
+    if (!isUnderBase(link) || /^\/(api|assets)\//.test(url.pathname)) return;
     event.preventDefault();
-    navigate(link.href);
+    navigate(url.href);
   });
 }

@@ -1,6 +1,7 @@
 // The signed-in person, and the tenant whose data the pages show.
 
 import { address } from "./address.js";
+import { BASE } from "./base.js";
 import { Store, preference } from "./store.js";
 
 /**
@@ -29,7 +30,7 @@ export const session = new Store(/** @type {Session | null | undefined} */ (unde
 export const sessionEnded = new Store(false);
 
 /** The second half of the session. Browsers send a cookie to every port of its host, but keep storage per origin. */
-export const sessionKey = preference("session-key", "1");
+export const sessionKey = preference(`session-key${BASE}`, "1");
 
 export const lastTenant = preference("tenant", "");
 

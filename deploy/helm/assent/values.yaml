@@ -202,8 +202,12 @@ monitoring:
 # The web console; see docs/guides/console.md. Enable it after you have created the ledger, because it needs a credential.
 console:
   enabled: false
-  # The address that people open, such as https://assent.example.com. Default: reachable only with `kubectl port-forward`.
+  # The address that people open, such as https://assent.example.com or https://example.com/assent. Default: reachable only with `kubectl port-forward`.
   url: ""
+  # More than one needs sharedClaim, and turns the Deployment into a StatefulSet with a volume for each replica.
+  replicas: 1
+  # An existing ReadWriteMany claim that supports file locks, for encrypted sign-ins and the record of sent notifications.
+  sharedClaim: ""
   # An existing secret whose key `token` is a credential with the role monitor, which reads entries and never payloads.
   monitorSecret: ""
   # An existing secret with notify.toml and the files that it names; see docs/guides/notifications.md.
@@ -230,11 +234,11 @@ console:
     scopes: []
     # More parameters of the authorization request, such as {prompt: consent}.
     parameters: {}
-  # The volume for the index and for undelivered notifications.
+  # The volume for the index, sign-ins and undelivered notifications.
   data:
     size: 10Gi
     storageClass: ""
-  # An ingress for the host of url. It always terminates TLS, with this secret or with the controller's default certificate.
+  # An ingress for the host and path of url. It always terminates TLS, with this secret or with the controller's default certificate.
   ingress:
     enabled: false
     className: ""

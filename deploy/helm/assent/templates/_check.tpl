@@ -102,6 +102,9 @@
 {{- if not $console.monitorSecret }}
 {{- fail "console.monitorSecret is missing: run `assent credential issue --tenant - --name console --role monitor --out token` and `kubectl create secret generic assent-console-monitor --from-file token`, and set console.monitorSecret to the secret's name" }}
 {{- end }}
+{{- if and (gt ($console.replicas | default 1 | int) 1) (not $console.sharedClaim) }}
+{{- fail "console.sharedClaim is missing: several replicas need an existing ReadWriteMany claim for sign-ins and the record of sent notifications" }}
+{{- end }}
 {{- if not (or $console.certificateSecret $v.certificates.certManager) }}
 {{- fail "the console has no client certificate: set console.certificateSecret to a secret with ca.crt, tls.crt and tls.key" }}
 {{- end }}

@@ -10,6 +10,17 @@ app.kubernetes.io/instance: {{ include "assent.name" . }}
 app.kubernetes.io/component: node
 {{- end }}
 
+{{/* The specification of a console's data volume. The argument is the console's values. */}}
+{{- define "assent.consoleClaim" -}}
+accessModes: [ReadWriteOnce]
+{{- with (.data).storageClass }}
+storageClassName: {{ . }}
+{{- end }}
+resources:
+  requests:
+    storage: {{ (.data).size | default "10Gi" }}
+{{- end }}
+
 {{/* The selector labels of the console's pod. Another name keeps it out of the rules for traffic between nodes. */}}
 {{- define "assent.consoleSelector" -}}
 app.kubernetes.io/name: assent-console

@@ -45,7 +45,7 @@ spec:
     - host: {{ $host | quote }}
       http:
         paths:
-          - path: /
+          - path: {{ (urlParse $console.url).path | trimSuffix "/" | default "/" }}
             pathType: Prefix
             backend:
               service:

@@ -4,6 +4,7 @@
 {{- /* Defaults are repeated here, because `helm upgrade --reuse-values` ignores new ones in values.yaml. */ -}}
 {{- $console := .Values.console -}}
 {{- $scheme := $console.tlsSecret | empty | ternary "http" "https" -}}
+{{- $replicas := $console.replicas | default 1 | int -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -23,8 +24,9 @@ data:
     key = "/certificates/tls.key"
     origin = {{ toJson .Values.origin }}
     root_key = {{ toJson .Values.rootKey }}
+{{- if eq $replicas 1 }}
 ---
-# The index, which can be rebuilt, and the notifications that are not delivered yet.
+# The index, which can be rebuilt, encrypted sign-ins, and the notifications that are not delivered yet.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -32,26 +34,31 @@ metadata:
   labels:
     {{- include "assent.labels" . | nindent 4 }}
 spec:
-  accessModes: [ReadWriteOnce]
-  {{- with ($console.data).storageClass }}
-  storageClassName: {{ . }}
-  {{- end }}
-  resources:
-    requests:
-      storage: {{ ($console.data).size | default "10Gi" }}
+  {{- include "assent.consoleClaim" $console | nindent 2 }}
+{{- end }}
 ---
 apiVersion: apps/v1
-kind: Deployment
+kind: {{ eq $replicas 1 | ternary "Deployment" "StatefulSet" }}
 metadata:
   name: {{ $name }}
   labels:
     {{- include "assent.labels" . | nindent 4 }}
     app.kubernetes.io/component: console
 spec:
-  # Sessions are in memory, and a second console would send every notification twice.
-  replicas: 1
+  replicas: {{ $replicas }}
+  {{- if eq $replicas 1 }}
   strategy:
     type: Recreate
+  {{- else }}
+  # Each replica has its own index and queue.
+  serviceName: {{ $name }}
+  podManagementPolicy: Parallel
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        {{- include "assent.consoleClaim" $console | nindent 8 }}
+  {{- end }}
   selector:
     matchLabels:
       {{- include "assent.consoleSelector" . | nindent 6 }}
@@ -85,6 +92,9 @@ spec:
             - --public-url={{ $console.url | default (printf "%s://localhost:7480" $scheme) }}
             - --monitor-token-file=/monitor/token
             - --data-dir=/data/console
+            {{- if $console.sharedClaim }}
+            - --shared-dir=/shared/console
+            {{- end }}
             - --index-days={{ $console.indexDays | default 30 | int }}
             - --session-lifetime={{ $console.sessionLifetime | default "12h" }}
             - --log-format=json
@@ -150,6 +160,10 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /data
+            {{- if $console.sharedClaim }}
+            - name: shared
+              mountPath: /shared
+            {{- end }}
             - name: config
               mountPath: /etc/assent
               readOnly: true
@@ -161,9 +175,16 @@ spec:
             {{- end }}
             {{- end }}
       volumes:
+        {{- if eq $replicas 1 }}
         - name: data
           persistentVolumeClaim:
             claimName: {{ $name }}
+        {{- end }}
+        {{- with $console.sharedClaim }}
+        - name: shared
+          persistentVolumeClaim:
+            claimName: {{ . }}
+        {{- end }}
         - name: config
           configMap:
             name: {{ $name }}
