@@ -1,5 +1,6 @@
 // The browser's own notifications. They are off until the person turns them on, and never contain arguments.
 
+import { withBase } from "./base.js";
 import { listen } from "./events.js";
 import { plainText } from "./invisible.js";
 import { navigate } from "./router.js";
@@ -24,7 +25,7 @@ function show({ id, title, text, path }) {
   try {
     // The tag merges the copies from several tabs.
     const body = text.split("\n").map(plainText).join("\n");
-    const notification = new Notification(plainText(title), { body, tag: id, icon: "/assets/logo.svg" });
+    const notification = new Notification(plainText(title), { body, tag: id, icon: withBase("/assets/logo.svg") });
     notification.onclick = () => {
       focus();
       navigate(path);

@@ -2,13 +2,26 @@
 
 import htm from "../vendor/htm.js";
 import { h } from "../vendor/preact.js";
+import { withBase } from "./base.js";
 
 export { render } from "../vendor/preact.js";
 export { useEffect, useErrorBoundary, useId, useLayoutEffect, useMemo, useRef, useState } from "../vendor/hooks.js";
 
 /** @typedef {import("../vendor/preact.js").ComponentChildren} Children */
 
-const build = htm.bind(h);
+/**
+ * Creates an element, and adds the console's base path to its address.
+ * @param {any} type
+ * @param {Record<string, any> | null} props
+ * @param {any[]} children
+ */
+function element(type, props, ...children) {
+  const name = type === "a" ? "href" : type === "img" ? "src" : "";
+  const path = props?.[name];
+  return h(type, typeof path === "string" ? { ...props, [name]: withBase(path) } : props, ...children);
+}
+
+const build = htm.bind(element);
 
 /** @type {WeakMap<TemplateStringsArray, any>} */
 const spaced = new WeakMap();
