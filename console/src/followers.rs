@@ -24,7 +24,7 @@ pub struct Options {
     /// Days of activity that the index keeps, 1 to 3650; an increase rebuilds the index
     #[arg(long, value_name = "DAYS", default_value = "30", value_parser = clap::value_parser!(u32).range(1..=3650))]
     pub index_days: u32,
-    /// Send notifications to the webhooks, Slack and Teams channels that this TOML file lists
+    /// Send notifications to the webhooks, chat channels and e-mail addresses that this TOML file lists
     #[arg(long, value_name = "FILE", requires_all = ["monitor_token_file", "data_dir"])]
     pub notify: Option<PathBuf>,
     /// Serve Prometheus metrics at /metrics on this address, without authentication
@@ -47,7 +47,9 @@ impl Followers {
         let (options, directory) = (&config.followers, config.data_dir.as_deref());
         let index = config.monitor_token_file.as_ref().map(|_| Index::new(directory, options.index_days)).transpose();
         let index = index.map_err(|error| StartError(format!("cannot create the index: {error}; check --data-dir")))?;
-        let open = |(file, directory)| Notifier::open(file, directory, public_url).map(Arc::new).map_err(StartError);
+        let shared = config.oidc.shared_dir.as_deref();
+        let open =
+            |(file, directory)| Notifier::open(file, directory, shared, public_url).map(Arc::new).map_err(StartError);
         let notifier = options.notify.as_deref().zip(directory).map(open).transpose()?;
         Ok(Followers { index, notifier, streams: Streams::default() })
     }

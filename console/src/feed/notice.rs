@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 /// Characters that are encoded in a link. Every character with a meaning in a chat's markup is among them.
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.');
 
-/// The type of a notice, in order of delivery priority.
+/// The type of a notice, in order of delivery priority. The outbox stores the position, so add types only before `Test`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum NoticeType {
     #[serde(rename = "kill_switch.engaged")]
@@ -21,6 +21,13 @@ pub(crate) enum NoticeType {
     Dropped,
     #[serde(rename = "approval.requested")]
     ApprovalRequested,
+    /// An approver agreed, and the request needs more votes.
+    #[serde(rename = "approval.vote_needed")]
+    VoteNeeded,
+    #[serde(rename = "approval.expiring")]
+    ApprovalExpiring,
+    #[serde(rename = "approval.ended")]
+    ApprovalEnded,
     #[default]
     #[serde(rename = "test")]
     Test,
@@ -42,6 +49,13 @@ pub(crate) struct Notice {
     pub(crate) rules: Vec<String>,
     pub(crate) approval: Option<String>,
     pub(crate) expires: Option<Time>,
+    /// The policy roles that a request needs.
+    pub(crate) roles: Vec<String>,
+    /// The number of approvers who must agree, and of those who have.
+    pub(crate) required: Option<u32>,
+    pub(crate) votes: Option<u32>,
+    /// How a request ended: `approved`, `denied`, `expired` or `void`.
+    pub(crate) outcome: Option<String>,
     /// The cause of a quarantine.
     pub(crate) trigger: Option<String>,
     /// The kind of thing that a kill switch stops.
@@ -63,10 +77,19 @@ impl Notice {
         }
     }
 
+    /// The id of the notice about the request, if this is a later one about the same request.
+    pub(crate) fn request_id(&self) -> Option<&str> {
+        let (hash, _) = self.id.strip_prefix("msg_")?.split_once('_').filter(|_| self.approval.is_some())?;
+        self.id.get(.."msg_".len() + hash.len())
+    }
+
     /// A headline without any text from an agent.
     pub(crate) fn title(&self) -> &'static str {
         match self.kind {
             NoticeType::ApprovalRequested => "A call is waiting for approval",
+            NoticeType::VoteNeeded => "A call needs another vote",
+            NoticeType::ApprovalExpiring => "A request for approval is about to expire",
+            NoticeType::ApprovalEnded => "A request for approval has ended",
             NoticeType::RunQuarantined => "A run was quarantined",
             NoticeType::KillSwitchEngaged => "A kill switch was engaged",
             NoticeType::Dropped => "Too many notifications: some were dropped",
@@ -79,9 +102,12 @@ impl Notice {
         let whole_tenant = self.target.as_deref() == Some("tenant");
         let facts = [
             ("Stops", whole_tenant.then(|| "every agent of the tenant".to_owned())),
+            ("Outcome", self.outcome.clone()),
+            ("Votes", self.votes.zip(self.required).map(|(votes, required)| format!("{votes} of {required}"))),
             ("Tool", self.tool.clone()),
             ("Agent", self.agent.clone()),
             ("Rule", Some(self.rules.join(", "))),
+            ("Role", Some(self.roles.join(", "))),
             ("Cause", self.trigger.clone()),
             ("By", self.actor.clone()),
             ("Run", self.run.clone()),
@@ -95,7 +121,7 @@ impl Notice {
     pub(crate) fn path(&self) -> String {
         let page = match (self.kind, &self.approval, &self.run) {
             (NoticeType::Test, ..) => return "/".to_owned(),
-            (NoticeType::ApprovalRequested, Some(id), _) => format!("/approvals/{}", utf8_percent_encode(id, ENCODED)),
+            (_, Some(id), _) => format!("/approvals/{}", utf8_percent_encode(id, ENCODED)),
             // Browsers resolve these path segments, so the pages mark them with a tilde.
             (NoticeType::RunQuarantined, _, Some(id)) if id == "." || id == ".." => format!("/runs/~{id}"),
             (NoticeType::RunQuarantined, _, Some(id)) => format!("/runs/{}", utf8_percent_encode(id, ENCODED)),
@@ -134,6 +160,8 @@ impl NoticeReader {
                 tool: some(&request.tool),
                 approval: some(&request.approval),
                 expires: request.expires,
+                required: Some(request.required),
+                roles: request.roles,
                 ..notice(NoticeType::ApprovalRequested)
             }),
             (_, Body::Decision(decision, _)) => Some(Notice { rules: decision.rules.shown, ..self.request.take()? }),

@@ -5,6 +5,7 @@ use std::time::Duration;
 use assent_platform::delivery::{self, Attempt, Outage, Outbox, Retries};
 use tokio::time::{sleep, timeout};
 
+use super::claims::{Claim, mark_delivered};
 use super::limits::{ENDPOINT_BACKOFF, POLL_INTERVAL};
 use super::{Notifier, Route};
 use crate::feed::now;
@@ -59,11 +60,23 @@ impl Outbox for Courier<'_> {
         // The stored count survives a restart, and any accepted message resets it.
         self.retries.failures = failures;
         self.last_tenant.clone_from(&notice.tenant);
+        let lock = match notifier.claims.claim(&name, &notice.id).await {
+            Claim::Own(lock) => lock,
+            Claim::Busy => {
+                sleep(POLL_INTERVAL).await;
+                return Ok(Attempt::Continue);
+            }
+            Claim::Delivered => {
+                notifier.outbox.with(move |queue| queue.delivered(&name, &notice, now())).await?;
+                return Ok(Attempt::Continue);
+            }
+        };
         if let Err(outage) = self.route.sender.send(&notice, &notifier.console).await {
             tracing::warn!(endpoint = %name, id = %notice.id, error = %outage, "a notification failed; it will be retried");
             notifier.outbox.with(move |queue| queue.postpone(&name, &notice, now())).await?;
             return Ok(Attempt::Failed(outage));
         }
+        mark_delivered(lock).await;
         notifier.outbox.with(move |queue| queue.delivered(&name, &notice, now())).await?;
         self.keep_rate().await;
         Ok(Attempt::Continue)

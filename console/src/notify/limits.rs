@@ -15,7 +15,7 @@ pub(super) const NAME_BYTES_MAX: usize = 64;
 pub(super) const SECRET_BYTES: RangeInclusive<usize> = 24..=64;
 /// Default messages per minute to a webhook.
 pub(super) const WEBHOOK_PER_MINUTE: u32 = 600;
-/// Default messages per minute to a chat. Slack accepts about one per second.
+/// Default messages per minute to a chat or a mail server. Slack accepts about one per second.
 pub(super) const CHAT_PER_MINUTE: u32 = 30;
 /// The permitted values of `per_minute`.
 pub(super) const PER_MINUTE: RangeInclusive<u32> = 1..=60_000;
@@ -37,3 +37,15 @@ pub(super) const MESSAGE_BACKOFF_SECONDS_MAX: u64 = 300;
 pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The shortest time between two test messages to one endpoint.
 pub(super) const TEST_INTERVAL: Duration = Duration::from_secs(2);
+/// The reminder about a request is due when its time for votes, divided by this, is left.
+pub(super) const REMINDER_DIVISOR: u64 = 4;
+/// Recipients of one e-mail endpoint. Every server accepts this many (RFC 5321).
+pub(super) const RECIPIENTS_MAX: usize = 100;
+/// Bytes of an e-mail address.
+pub(super) const ADDRESS_BYTES_MAX: usize = 254;
+/// Bytes of a mail server's reply.
+pub(super) const SMTP_REPLY_BYTES_MAX: u64 = 16 << 10;
+/// How long replicas remember a delivery: as long as any message can be queued.
+pub(super) const CLAIM_LIFETIME: Duration = Duration::from_micros(assent_calls::limits::APPROVAL_MICROS_MAX);
+/// How often older deliveries are forgotten.
+pub(super) const CLAIM_SWEEP_INTERVAL: Duration = Duration::from_secs(6 * 3600);

@@ -1,20 +1,51 @@
 //! The body of a notification in each format. Text from agents goes only into fields that are not interpreted as markup.
 
+use std::time::{Duration, UNIX_EPOCH};
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
 use super::config::Format;
+use super::smtp::Mail;
 use crate::feed::notice::Notice;
 
 const LINK_TEXT: &str = "Open in the Assent console";
 
-/// The request body for a notice. `console` is the console's public address.
+/// The HTTP request body for a notice. `console` is the console's public address.
 pub(super) fn body(format: Format, notice: &Notice, console: &str) -> Value {
     let link = format!("{console}{}", notice.path());
     match format {
-        Format::Webhook => webhook(notice, &link),
         Format::Slack => slack(notice, &link),
         Format::Teams => teams(notice, &link),
+        _ => webhook(notice, &link),
     }
+}
+
+/// The mail for a notice. Its headers contain no text from an agent, and its body is plain text.
+pub(super) fn mail(Mail { from, to, .. }: &Mail, endpoint: &str, notice: &Notice, console: &str) -> String {
+    // Mail programs make links of addresses in plain text, so the console's comes first and the others are broken.
+    let inert = |value: &str| value.replace(char::is_control, " ").replace("://", ":\u{200b}//");
+    let facts: String = notice.facts().iter().map(|(label, value)| format!("{label}: {}\r\n", inert(value))).collect();
+    let text = STANDARD.encode(format!(
+        "{}.\r\n\r\n{LINK_TEXT}:\r\n{console}{}\r\n\r\n{facts}",
+        notice.title(),
+        notice.path()
+    ));
+    let body: String = text.as_bytes().chunks(76).map(|line| String::from_utf8_lossy(line) + "\r\n").collect();
+    let date = httpdate::fmt_http_date(UNIX_EPOCH + Duration::from_micros(notice.time.0)).replace("GMT", "+0000");
+    let domain = from.rsplit('@').next().unwrap_or_default();
+    let mut headers = vec![
+        format!("From: Assent <{from}>"),
+        format!("To: {}", to.join(",\r\n ")),
+        format!("Subject: [{}] {}", if notice.tenant.is_empty() { "Assent" } else { &notice.tenant }, notice.title()),
+        format!("Date: {date}"),
+        format!("Message-ID: <{}.{endpoint}@{domain}>", notice.id),
+        "Auto-Submitted: auto-generated\r\nMIME-Version: 1.0".to_owned(),
+        "Content-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: base64".to_owned(),
+    ];
+    headers.extend(notice.request_id().map(|request| format!("References: <{request}.{endpoint}@{domain}>")));
+    format!("{}\r\n\r\n{body}", headers.join("\r\n"))
 }
 
 fn webhook(notice: &Notice, link: &str) -> Value {
@@ -27,6 +58,10 @@ fn webhook(notice: &Notice, link: &str) -> Value {
         "rules": notice.rules,
         "approval": notice.approval,
         "expires": notice.expires.map(|time| time.to_string()),
+        "roles": Some(&notice.roles).filter(|roles| !roles.is_empty()),
+        "required": notice.required,
+        "votes": notice.votes,
+        "outcome": notice.outcome,
         "trigger": notice.trigger,
         "target": notice.target,
         "actor": notice.actor,

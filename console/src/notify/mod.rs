@@ -2,12 +2,15 @@
 //!
 //! Architecture Invariant: requests go only to the addresses in the operator's file, and never contain a payload.
 
+mod claims;
 mod config;
 mod courier;
 mod limits;
 mod message;
 mod outbox;
 mod sender;
+mod smtp;
+mod waiting;
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -23,6 +26,7 @@ use assent_sdk::{Client, ClientError};
 use serde::Serialize;
 use tokio::sync::Notify;
 
+use self::claims::Claims;
 use self::config::{Endpoint, Format};
 use self::limits::TEST_INTERVAL;
 use self::outbox::{Outbox, Position, Totals};
@@ -40,6 +44,7 @@ pub(crate) struct EndpointStatus {
     kind: Format,
     tenants: Vec<String>,
     events: Vec<NoticeType>,
+    roles: Option<Vec<String>>,
     #[serde(flatten)]
     pub(crate) totals: Totals,
     last_failure: Option<LastFailure>,
@@ -106,6 +111,7 @@ async fn queued_calls(
 pub(crate) struct Notifier {
     routes: Vec<Route>,
     outbox: Outbox,
+    claims: Claims,
     /// The console's public address, for links.
     console: String,
     /// Whether the outbox reflects the ledger's newest entries.
@@ -113,8 +119,13 @@ pub(crate) struct Notifier {
 }
 
 impl Notifier {
-    /// Reads the operator's file and opens the outbox in `directory`, which the console has locked.
-    pub(crate) fn open(file: &Path, directory: &Path, console: &str) -> Result<Notifier, String> {
+    /// Reads the operator's file and opens the outbox in `directory`, which the console has locked. Replicas have the same `shared` directory.
+    pub(crate) fn open(
+        file: &Path,
+        directory: &Path,
+        shared: Option<&Path>,
+        console: &str,
+    ) -> Result<Notifier, String> {
         let senders = config::read(file)?.into_iter().map(Sender::new).collect::<Result<Vec<_>, _>>()?;
         let path = directory.join(FILE_NAME);
         let endpoints: Vec<_> = senders.iter().map(|sender| &sender.endpoint).collect();
@@ -124,13 +135,14 @@ impl Notifier {
         })?;
         let route = |sender| Route { sender, wake: Notify::new(), last_tests: Mutex::default() };
         let routes = senders.into_iter().map(route).collect();
-        Ok(Notifier { routes, outbox, console: console.to_owned(), is_live: AtomicBool::new(false) })
+        let claims = Claims::open(shared)?;
+        Ok(Notifier { routes, outbox, claims, console: console.to_owned(), is_live: AtomicBool::new(false) })
     }
 
     /// Queues and delivers notifications until the future is dropped.
     pub(crate) async fn run(self: &Arc<Self>, monitor: impl Fn() -> Option<Client>) {
         let deliveries = futures::future::join_all(self.routes.iter().map(|route| courier::run(self, route)));
-        tokio::join!(self.follow(monitor), deliveries);
+        tokio::join!(self.follow(monitor), deliveries, self.claims.sweep());
     }
 
     /// Whether new entries are being read.
@@ -156,21 +168,27 @@ impl Notifier {
     }
 
     async fn intake(self: &Arc<Self>, client: Client) -> Result<Infallible, FeedError> {
-        let (position, oldest) = self.outbox.with(|queue| Ok((queue.position()?, queue.oldest_request()?))).await?;
+        let stored = self.outbox.with(|queue| Ok((queue.position()?, queue.oldest_request()?, queue.waiting_calls()?)));
+        let (position, oldest, waiting) = stored.await?;
         let mut feed = Feed::open(client.clone(), position.mark.as_ref(), position.since).await?;
-        let tracker = queued_calls(&client, oldest, &position).await?;
-        let mut reader = (NoticeReader::default(), tracker);
+        let read = queued_calls(&client, oldest, &position).await?;
+        let calls: BTreeMap<_, _> = read.into_open().chain(waiting).map(|call| (call.id, call)).collect();
+        let mut reader = (NoticeReader::default(), CallTracker::resume(0, calls.into_values()));
         loop {
             let batch = feed.next().await?;
-            let (records, notifier) = (batch.records, self.clone());
-            if !records.is_empty() {
-                let apply = self.outbox.with(move |queue| {
-                    let endpoints: Vec<&Endpoint> =
-                        notifier.routes.iter().map(|route| &route.sender.endpoint).collect();
-                    queue.apply(&records, &mut reader, &endpoints).map(|()| reader)
-                });
-                reader = apply.await?;
-            }
+            // Entries that are not read yet may have ended a request.
+            let (records, is_current, notifier) = (batch.records, batch.is_live && !batch.is_full, self.clone());
+            let apply = self.outbox.with(move |queue| {
+                let endpoints: Vec<&Endpoint> = notifier.routes.iter().map(|route| &route.sender.endpoint).collect();
+                if !records.is_empty() {
+                    queue.apply(&records, &mut reader, &endpoints)?;
+                }
+                if is_current {
+                    queue.remind(&endpoints, now())?;
+                }
+                Ok(reader)
+            });
+            reader = apply.await?;
             self.is_live.store(batch.is_live, Ordering::Relaxed);
             self.routes.iter().for_each(|route| route.wake.notify_one());
         }
@@ -192,6 +210,7 @@ impl Notifier {
                 kind: endpoint.format,
                 tenants: tenant.map_or_else(|| endpoint.tenants.clone(), |tenant| vec![tenant.to_owned()]),
                 events: endpoint.events.clone(),
+                roles: endpoint.roles.clone(),
                 totals,
                 last_failure: health.last_failure.map(|(time, error)| LastFailure { time: time.to_string(), error }),
                 failing: health.failures > 0,

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use assent_calls::{CallState, CallTracker};
+use assent_calls::{CallRecord, CallState, CallTracker};
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use assent_sdk::v1::EntryRecord;
@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::config::Endpoint;
 use super::limits::{DROPPED_INTERVAL_MICROS, MESSAGE_BACKOFF_SECONDS_MAX, RETRY_MICROS};
+use super::waiting::{self, Waiting};
 use crate::feed::database::{self, Result, blocking, meta, set_meta, signed, unsigned};
 use crate::feed::notice::{Notice, NoticeReader, NoticeType};
 use crate::feed::{Mark, SECOND};
@@ -67,6 +68,7 @@ impl Outbox {
     pub(super) fn open(path: &Path, endpoints: &[&Endpoint], now: Time) -> Result<Outbox> {
         let mut connection = database::open(path, SCHEMA, VERSION)?;
         let transaction = connection.transaction()?;
+        transaction.execute_batch(waiting::SCHEMA)?;
         if meta::<Position>(&transaction, POSITION)?.is_none() {
             set_meta(&transaction, POSITION, &Position { mark: None, since: now })?;
         }
@@ -117,12 +119,21 @@ impl Queue<'_> {
     pub(super) fn forget_mark(&self) -> Result<()> {
         let position = self.position()?;
         let since = position.mark.map_or(position.since, |mark| Time(mark.time.0 + 1));
+        // The calls are known by their positions too.
+        self.0.execute("DELETE FROM waiting", [])?;
         set_meta(self.0, POSITION, &Position { mark: None, since })
     }
 
-    /// The oldest approval request that is queued.
+    /// The calls of the waiting requests.
+    pub(super) fn waiting_calls(&self) -> Result<Vec<CallRecord>> {
+        Waiting(self.0).calls()
+    }
+
+    /// The oldest queued request whose call is not stored, as after an upgrade or a restore.
     pub(super) fn oldest_request(&self) -> Result<Option<Notice>> {
-        self.notice("SELECT notice FROM messages WHERE approval IS NOT NULL ORDER BY rowid LIMIT 1", [])
+        let sql = "SELECT notice FROM messages WHERE approval IS NOT NULL AND (tenant, approval) NOT IN (SELECT tenant, approval FROM waiting)
+                   ORDER BY rowid LIMIT 1";
+        self.notice(sql, [])
     }
 
     fn notice(&self, sql: &str, parameters: impl Params) -> Result<Option<Notice>> {
@@ -138,25 +149,16 @@ impl Queue<'_> {
         endpoints: &[&Endpoint],
     ) -> Result<()> {
         let mut position = self.position()?;
-        let added: Vec<(String, Time)> = meta(self.0, ENDPOINTS)?.unwrap_or_default();
         for record in records {
             let Ok(entry) = EntryView::parse(&record.leaf) else { continue };
-            if let Some(notice) = reader.read(&entry, &record.leaf_hash) {
-                for (endpoint, (_, added)) in endpoints.iter().zip(&added) {
-                    if endpoint.serves(&notice.tenant)
-                        && endpoint.events.contains(&notice.kind)
-                        && notice.time >= *added
-                    {
-                        self.enqueue(endpoint, &notice)?;
-                    }
-                }
-            }
+            let notice = reader.read(&entry, &record.leaf_hash);
+            notice.iter().try_for_each(|notice| self.announce(notice, endpoints))?;
             for call in tracker.apply(&entry).unwrap_or_default() {
-                // Only the latest approval of a waiting call needs votes.
-                for ended in call.approvals.iter().rev().skip(usize::from(call.state == CallState::Waiting)) {
-                    self.0
-                        .execute("DELETE FROM messages WHERE tenant = ? AND approval = ?", (&call.tenant, &ended.id))?;
+                let Some(approval) = call.approval() else { continue };
+                if let Some(request) = notice.as_ref().filter(|notice| notice.approval.as_ref() == Some(&approval.id)) {
+                    Waiting(self.0).add(request, &call)?;
                 }
+                self.follow_up(&call, &entry, endpoints)?;
             }
             // After a crash, a half-read notice must be read again from its first entry.
             if !reader.is_inside_notice() {
@@ -164,6 +166,33 @@ impl Queue<'_> {
             }
         }
         set_meta(self.0, POSITION, &position)
+    }
+
+    /// Queues and cancels the messages about a call that an entry has changed.
+    fn follow_up(&self, call: &CallRecord, entry: &EntryView<'_>, endpoints: &[&Endpoint]) -> Result<()> {
+        let (waiting, is_waiting) = (Waiting(self.0), call.state == CallState::Waiting && !call.is_closed);
+        let mut notices = Vec::from_iter(if is_waiting { waiting.update(call, entry)? } else { None });
+        // Only the latest approval of a waiting call needs votes.
+        for ended in call.approvals.iter().rev().skip(usize::from(is_waiting)) {
+            self.0.execute("DELETE FROM messages WHERE tenant = ? AND approval = ?", (&call.tenant, &ended.id))?;
+            notices.extend(waiting.end(call, &ended.id, entry)?);
+        }
+        notices.iter().try_for_each(|notice| self.announce(notice, endpoints))
+    }
+
+    /// Queues the reminders that are due.
+    pub(super) fn remind(&self, endpoints: &[&Endpoint], now: Time) -> Result<()> {
+        Waiting(self.0).reminders(now)?.iter().try_for_each(|notice| self.announce(notice, endpoints))
+    }
+
+    /// Queues a notice for every endpoint that wants it.
+    fn announce(&self, notice: &Notice, endpoints: &[&Endpoint]) -> Result<()> {
+        let added: Vec<(String, Time)> = meta(self.0, ENDPOINTS)?.unwrap_or_default();
+        let mut receivers = endpoints
+            .iter()
+            .zip(added)
+            .filter(|(endpoint, (_, added))| endpoint.wants(notice) && notice.time >= *added);
+        receivers.try_for_each(|(endpoint, _)| self.enqueue(endpoint, notice))
     }
 
     /// Queues a message, or drops it if the queue for its tenant and type is full.
@@ -187,12 +216,14 @@ impl Queue<'_> {
 
     fn insert(&self, endpoint: &str, notice: &Notice) -> Result<()> {
         let expires = notice.expires.map_or(notice.time.0.saturating_add(RETRY_MICROS), |time| time.0);
+        // The end of a request cancels the messages that name it in this column.
+        let approval = notice.approval.as_ref().filter(|_| notice.kind != NoticeType::ApprovalEnded);
         // Only earlier releases read this column, and they can open the same file.
-        let agent = notice.agent.as_ref().filter(|_| notice.approval.is_some());
+        let agent = notice.agent.as_ref().filter(|_| approval.is_some());
         let (kind, text) = (notice.kind as u8, serde_json::to_string(notice)?);
         self.0.execute(
             "INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?, ?, 0, 0, ?)",
-            (endpoint, &notice.id, &notice.tenant, kind, &notice.approval, agent, signed(expires), text),
+            (endpoint, &notice.id, &notice.tenant, kind, approval, agent, signed(expires), text),
         )?;
         Ok(())
     }

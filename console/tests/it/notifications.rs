@@ -170,6 +170,76 @@ async fn delivery_survives_restarts_and_rebuilds_and_stops_when_decided() {
     assert_eq!((accepted.len(), id_of(&retried), id_of(&missed).is_some()), (3, Some(&attempts[1].id), true));
 }
 
+const FOLLOW_UPS: &str = "tenants = ['acme']\nper_minute = 6000\n\
+    events = ['approval.requested', 'approval.vote_needed', 'approval.expiring', 'approval.ended']";
+
+#[tokio::test]
+async fn a_request_is_followed_to_its_end_across_a_restart_and_by_role() {
+    let mut world = World::without_console().await;
+    let brief = "approval: {role: treasury, expires_seconds: 8}";
+    world.activate(&include_str!("bundle.yaml").replace("approval: {fields: [amount]}", brief)).await;
+    let [anyone, treasury] = ["approver", "treasury"].map(|role| format!("{FOLLOW_UPS}\nroles = ['{role}']"));
+    let receiver = Receiver::start(&world, &[("anyone", "webhook", &anyone), ("treasury", "webhook", &treasury)]).await;
+    world.start_console(&NOTIFY).await;
+    let (denied, _voided) =
+        (world.waiting("a", "wire", r#"{"n": 1}"#).await, world.waiting("b", "wire", r#"{"n": 2}"#).await);
+    status_becomes(&world, "delivered", 2).await;
+    world.stop_console().await;
+    world.resolve(&denied, ApprovalAction::Approve).await;
+    world.start_console(&NOTIFY).await;
+    let expired = world.waiting("c", "pay", r#"{"to": "ARGUMENT"}"#).await;
+    receiver.accepted("anyone", 3).await;
+    world.resolve(&denied, ApprovalAction::Deny).await;
+    receiver.accepted("treasury", 2).await;
+    // An idle ledger records an expiry within a minute, and a late vote does so immediately.
+    tokio::time::sleep(Duration::from_secs(3)).await;
+    world.resolve(&expired, ApprovalAction::Deny).await;
+    world.quarantine_run("b").await;
+
+    let told = async |endpoint, count| -> Value {
+        let fields =
+            |body: &Value| json!([body["type"], body["data"]["run"], body["data"]["votes"], body["data"]["outcome"]]);
+        receiver.accepted(endpoint, count).await.iter().map(|request| fields(&request.body)).collect()
+    };
+    let (requested, ended) = ("approval.requested", "approval.ended");
+    let expected =
+        json!([[requested, "c", null, null], ["approval.expiring", "c", null, null], [ended, "c", null, "expired"]]);
+    assert_eq!(told("treasury", 3).await, expected);
+    let expected = json!([
+        [requested, "a", null, null],
+        [requested, "b", null, null],
+        ["approval.vote_needed", "a", 1, null],
+        [ended, "a", null, "denied"],
+        [ended, "b", null, "void"],
+    ]);
+    assert_eq!(told("anyone", 5).await, expected);
+    assert!(!format!("{:?}", receiver.requests.lock().unwrap()).contains("ARGUMENT"));
+}
+
+#[tokio::test]
+async fn two_replicas_send_each_message_once_and_either_suffices() {
+    let mut world = World::without_console().await;
+    let receiver = Receiver::start(&world, &[("hook", "webhook", FOLLOW_UPS)]).await;
+    let flags = ["--notify", "notify.toml", "--shared-dir", "shared"];
+    world.start_console(&flags).await;
+    let (_replica, url) = world.start_replica(&flags).await;
+    let mut last = String::new();
+    for amount in 1..=8 {
+        last = world.waiting("job", "pay", &format!(r#"{{"amount": {amount}}}"#)).await;
+    }
+    status_becomes(&world, "delivered", 8).await;
+    world.stop_console().await;
+    world.url = url;
+    // The vote would cancel a message that this replica has not counted yet.
+    status_becomes(&world, "delivered", 8).await;
+    world.resolve(&last, ApprovalAction::Approve).await;
+    status_becomes(&world, "delivered", 9).await;
+    world.start_console(&flags).await;
+    status_becomes(&world, "delivered", 9).await;
+    let requests = receiver.of("hook");
+    assert_eq!((requests.len(), &requests[8].body["data"]["outcome"]), (9, &json!("approved")));
+}
+
 #[tokio::test]
 async fn a_flood_is_bounded_and_does_not_displace_a_quarantine() {
     let mut world = World::without_console().await;
