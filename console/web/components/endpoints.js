@@ -16,7 +16,7 @@ import { toast } from "./toast.js";
 /**
  * @typedef {object} Endpoint
  * @property {string} name
- * @property {"webhook" | "slack" | "teams"} kind
+ * @property {"webhook" | "slack" | "teams" | "email"} kind
  * @property {string[]} tenants
  * @property {number} pending
  * @property {number} delivered
@@ -27,7 +27,7 @@ import { toast } from "./toast.js";
  */
 
 const EVERY_MS = 3000;
-const KINDS = { webhook: "Webhook", slack: "Slack", teams: "Teams" };
+const KINDS = { webhook: "Webhook", slack: "Slack", teams: "Teams", email: "E-mail" };
 
 /** @param {{ endpoint: Endpoint }} props */
 function Name({ endpoint: { name, kind, tenants } }) {
@@ -95,7 +95,7 @@ export function Endpoints({ canTest }) {
     columns=${columns}
   />`;
   const none = html`<${Empty} title="No endpoints">
-    To tell approvers by webhook, Slack or Teams when a call waits, start the console with <code>--notify FILE</code>.
+    To tell approvers by e-mail, webhook, Slack or Teams, start the console with <code>--notify FILE</code>.
   <//>`;
   return html`<${Card} title="Notifications" flush>${data.endpoints.length ? table : none}<//>`;
 }
