@@ -43,8 +43,6 @@ pub(super) const REMINDER_DIVISOR: u64 = 4;
 pub(super) const RECIPIENTS_MAX: usize = 100;
 /// Bytes of an e-mail address.
 pub(super) const ADDRESS_BYTES_MAX: usize = 254;
-/// Bytes of a mail server's reply.
-pub(super) const SMTP_REPLY_BYTES_MAX: u64 = 16 << 10;
 /// How long replicas remember a delivery: as long as any message can be queued.
 pub(super) const CLAIM_LIFETIME: Duration = Duration::from_micros(assent_calls::limits::APPROVAL_MICROS_MAX);
 /// How often older deliveries are forgotten.

@@ -5,9 +5,9 @@ use assent_platform::http::{ClientBuilder, Proxy, root_cause};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use hmac::{Hmac, KeyInit, Mac};
+use lettre::transport::smtp::client::TlsParameters;
 use reqwest::{Client, StatusCode};
 use sha2::Sha256;
-use tokio_rustls::TlsConnector;
 
 use super::config::{Endpoint, Format};
 use super::limits::ATTEMPT_TIMEOUT;
@@ -23,7 +23,7 @@ pub(super) struct Sender {
 
 enum Transport {
     Http(Client),
-    Smtp(TlsConnector),
+    Smtp(TlsParameters),
 }
 
 impl Sender {
@@ -31,7 +31,7 @@ impl Sender {
     pub(super) fn new(endpoint: Endpoint) -> Result<Sender, String> {
         let name = endpoint.name.clone();
         if endpoint.mail.is_some() {
-            let tls = smtp::connector(endpoint.ca.as_ref().map(|pem| pem.as_str()));
+            let tls = smtp::tls(&endpoint.url, endpoint.ca.as_ref().map(|pem| pem.as_str()));
             let transport = Transport::Smtp(tls.map_err(|error| format!("endpoint {name}: ca: {error}"))?);
             return Ok(Sender { endpoint, transport });
         }
@@ -53,7 +53,7 @@ impl Sender {
         }
     }
 
-    async fn mail(&self, tls: &TlsConnector, notice: &Notice, console: &str) -> Result<(), String> {
+    async fn mail(&self, tls: &TlsParameters, notice: &Notice, console: &str) -> Result<(), String> {
         let Endpoint { name, url, mail, .. } = &self.endpoint;
         let mail = mail.as_ref().ok_or("the endpoint has no recipients")?;
         let text = message::mail(mail, name, notice, console);
