@@ -59,6 +59,16 @@ pub const INBOX_MAX: usize = 500;
 pub const INBOX_PAGES_MAX: usize = 20;
 /// Characters of a call's arguments in the inbox.
 pub const PREVIEW_CHARS: usize = 200;
+/// Arguments of a call that a list shows.
+pub const GIST_ARGUMENTS: usize = 4;
+/// Leading arguments of a call from which those are chosen.
+pub const GIST_ARGUMENTS_COMPARED: usize = 32;
+/// Characters of each name and value in a list.
+pub const GIST_CHARS: usize = 24;
+/// Past calls whose arguments are searched at a time.
+pub const HISTORY_BATCH: usize = 100;
+/// Time after which a search of past calls returns its matches so far, and the position at which to continue.
+pub const HISTORY_SCAN_TIME: Duration = Duration::from_secs(3);
 /// Most requests of a run that are searched for an approval.
 pub const APPROVAL_ENTRIES_MAX: u64 = 2000;
 /// Longest wait for one node's status on the Cluster page.

@@ -1,4 +1,4 @@
-//! A run's present state, its release from quarantine, and its evidence. The index serves its timeline.
+//! A run's present state, its release from quarantine or restriction, and its evidence. The index serves its timeline.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -34,6 +34,7 @@ pub fn routes() -> Router<App> {
     Router::new()
         .route("/api/runs/{id}", get(show))
         .route("/api/runs/{id}/release", post(release))
+        .route("/api/runs/{id}/unrestrict", post(unrestrict))
         .route("/api/runs/{id}/evidence", get(evidence))
 }
 
@@ -122,6 +123,23 @@ async fn release(
     let request = v1::ReleaseQuarantineRequest { tenant, run_id, justification, ..Default::default() };
     let actor = person.acting_as(&[Role::TenantAdmin, Role::Approver])?;
     Ok(Json(json!({"seq": actor.client.release_quarantine(request, deadline()).await?.first_seq})))
+}
+
+async fn unrestrict(
+    person: Person,
+    Path(RunId(run_id)): Path<RunId>,
+    Query(query): Query<TenantQuery>,
+    Json(body): Json<Release>,
+) -> ApiResult<Value> {
+    let actor = person.acting_as(&[Role::TenantAdmin])?;
+    let tenant = actor.tenant_for(body.tenant.or(query.tenant).as_deref())?;
+    // The same command would end a quarantine that began after the page was shown.
+    if lookup::run(&actor.client, &tenant, &run_id).await?.is_none_or(|run| run.mode != "restricted") {
+        return Err(ApiError::conflict("the run is not restricted; check its mode"));
+    }
+    let (mode, justification) = (v1::RunMode::Normal.into(), body.reason.into_bytes().into());
+    let request = v1::SetRunModeRequest { tenant, run_id, mode, justification, ..Default::default() };
+    Ok(Json(json!({"seq": actor.client.set_run_mode(request, deadline()).await?.first_seq})))
 }
 
 async fn evidence(

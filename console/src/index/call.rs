@@ -1,6 +1,6 @@
 //! A call as the index stores it.
 
-use assent_calls::{CallRecord, CallState, kind};
+use assent_calls::{CallRecord, CallState, PayloadRef, kind};
 use assent_kernel::reason::ReasonCode;
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
@@ -22,7 +22,7 @@ pub(crate) fn code_name(code: u16) -> &'static str {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct CallRow {
-    pub(super) seq: u64,
+    pub(crate) seq: u64,
     pub(super) time: Time,
     pub(crate) tenant: String,
     pub(super) run: Option<String>,
@@ -35,7 +35,13 @@ pub(crate) struct CallRow {
     /// The rules or reason codes behind the latest verdict.
     cause: String,
     shadow_rule: Option<String>,
-    pub(super) approval: Option<String>,
+    pub(crate) approval: Option<String>,
+    /// The votes that counted, oldest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) votes: Vec<VoteRow>,
+    /// If it waited: the salted commitments to the agent's arguments and to an approver's latest version. Entries contain them too.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) arguments: Vec<PayloadRef>,
     duration_ms: Option<u64>,
     decision_seq: u64,
     /// The end of its unused approval, which no entry marks.
@@ -52,7 +58,18 @@ pub(crate) struct CallRow {
     pub(super) output_labels: Vec<Label>,
 }
 
+/// A vote on a call.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct VoteRow {
+    pub(crate) by: String,
+    action: String,
+}
+
 impl CallRow {
+    pub(crate) fn tool(&self) -> &str {
+        &self.shape.tool
+    }
+
     /// The row for a call's first decision, before [`Self::update`].
     pub(super) fn new(entry: &EntryView<'_>) -> CallRow {
         let run = entry.run_id.as_deref().map(str::to_owned);
@@ -80,6 +97,15 @@ impl CallRow {
         (self.duration_ms, self.start_by, self.resumptions) = (call.duration_ms, call.start_by, call.resumptions);
         self.is_charged = call.state == CallState::Allowed || call.has_started();
         self.shape.outcome = Outcome::of(call);
+        if !call.approvals.is_empty() {
+            let counted = || call.votes().filter(|vote| vote.counted);
+            self.votes =
+                counted().map(|vote| VoteRow { by: vote.approver.clone(), action: vote.action.clone() }).collect();
+            let changes = counted().flat_map(|vote| &vote.payloads).filter(|payload| payload.role == "modified");
+            // An agent that repeats its call sends another copy. The approvers saw the first.
+            let original = self.arguments.first().or(call.requested_arguments());
+            self.arguments = original.into_iter().chain(changes.last()).cloned().collect();
+        }
     }
 
     fn decide(&mut self, call: &CallRecord, body: Body<'_>) {

@@ -28,11 +28,11 @@ use serde::Serialize;
 use tempfile::TempDir;
 use tokio::sync::{Semaphore, broadcast, watch};
 
-pub(crate) use self::call::code_name;
+pub(crate) use self::call::{CallRow, code_name};
 use self::changes::Update;
 use self::limits::{DAY, QUERY_TIMEOUT, READERS, UPDATES_AHEAD};
 use self::query::{Scope, Snapshot};
-pub(crate) use self::shape::Outcome;
+pub(crate) use self::shape::{Outcome, Verdict};
 use self::store::Store;
 use crate::feed::database::{self, DatabaseError, blocking};
 use crate::feed::{Mark, SECOND, now};

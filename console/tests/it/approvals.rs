@@ -4,6 +4,7 @@ use assent_sdk::v1;
 use serde_json::{Value, json};
 
 use crate::harness::{Browser, Reply, World, deadline};
+use crate::index::until;
 
 async fn show(browser: &Browser, id: &str) -> Value {
     let reply = browser.get(&format!("/api/approvals/{id}?tenant=acme")).await;
@@ -193,4 +194,72 @@ async fn approvers_read_the_end_user_a_question_and_its_answer() {
     let (colleague, operator) = (world.sign_in("approver2").await, world.sign_in("operator").await);
     assert_eq!(told(show(&colleague, &id).await), json!(["end-user", "lena", "which invoice?", "no. 7"]));
     assert_eq!(told(show(&operator, &id).await), json!(["end-user", null, null, null]));
+}
+
+/// A field of each row of a listing, in alphabetical order.
+fn column(rows: &Value, pointer: &str) -> Vec<String> {
+    let text = |row: &Value| row.pointer(pointer).and_then(Value::as_str).unwrap_or("-").to_owned();
+    let mut values: Vec<_> = rows.as_array().unwrap().iter().map(text).collect();
+    values.sort();
+    values
+}
+
+#[tokio::test]
+async fn the_inbox_marks_whose_turn_it_is_and_withholds_arguments_from_approvers_without_the_role() {
+    let world = World::start().await;
+    let rules = "contract: [{id: met, tools: [pay, wire], require: [{argument: amount, op: '>', value: 0}]}]\nrules:\n  \
+        - {id: drops, match: {tool: drop}, decision: escalate, approval: {role: dba}}";
+    let source = include_str!("bundle.yaml").replace("rules:", rules);
+    world.activate(&source.replace("principals:", "principals:\n  - {subject: dora, roles: [dba]}")).await;
+    let long = json!({"amount": 5, "to": format!("{} Zoë", "x".repeat(5000))}).to_string();
+    let (pay, wire) = (world.waiting("r", "pay", &long).await, world.waiting("r", "wire", r#"{"amount":7}"#).await);
+    let drop = world.waiting("r", "drop", r#"{"table":"salaries"}"#).await;
+    let ada = world.sign_in("approver").await;
+    assert_eq!(column(&show(&ada, &pay).await["rules"], "/id"), ["payments-wait"]);
+    assert_eq!(column(&show(&ada, &wire).await["rules"], "/id"), ["wires-need-two"]);
+    vote(&ada, &wire, json!({"action": "approve"})).await;
+
+    let inbox = ada.get("/api/approvals").await;
+    assert_eq!(column(&inbox.json["approvals"], "/turn"), ["mine", "others", "voted"]);
+    assert_eq!(inbox.json["approvals"][0]["id"], pay);
+    assert!(!inbox.text.contains("salaries") && !show(&ada, &drop).await.to_string().contains("salaries"));
+    let owner = world.sign_in("owner").await.get("/api/approvals").await.json;
+    assert_eq!(column(&owner["approvals"], "/turn"), ["others"; 3]);
+    for (text, tools) in [("ZOË", vec!["pay"]), ("wir", vec!["wire"]), ("salaries", vec![])] {
+        let found = ada.post("/api/approvals", json!({"text": text})).await.json;
+        assert_eq!(column(&found["approvals"], "/tool"), tools, "{text}");
+    }
+    assert_eq!(ada.post("/api/approvals", json!({"text": "x".repeat(100_000)})).await.status, 400);
+}
+
+#[tokio::test]
+async fn the_history_is_searched_by_approver_and_by_either_version_of_the_arguments() {
+    let world = World::start().await;
+    let (ada, bea) = (world.sign_in("approver").await, world.sign_in("approver2").await);
+    for (voter, amount, ballot) in [
+        (&ada, 1111, json!({"action": "modify", "arguments": r#"{"amount":4444}"#})),
+        (&bea, 2222, json!({"action": "deny"})),
+        (&ada, 3333, json!({"action": "approve"})),
+    ] {
+        vote(voter, &world.waiting("r", "pay", &json!({"amount": amount}).to_string()).await, ballot).await;
+    }
+    until(&ada, "/api/calls?outcome=approved", |page| page["calls"].as_array().unwrap().len() == 2).await;
+    let (auditor, path) = (world.sign_in("auditor").await, "/api/approvals/history?tenant=acme");
+    for (wanted, amounts) in [
+        (json!({}), vec!["2222", "3333", "4444"]),
+        (json!({"approver": "AD"}), vec!["3333", "4444"]),
+        (json!({"text": "1111"}), vec!["4444"]),
+        (json!({"text": "4444"}), vec!["4444"]),
+        (json!({"text": "2222", "approver": "ada"}), vec![]),
+    ] {
+        assert_eq!(
+            column(&auditor.post(path, wanted.clone()).await.json["calls"], "/gist/0/value"),
+            amounts,
+            "{wanted}"
+        );
+    }
+    let first = ada.post(&format!("{path}&limit=1"), json!({"mine": true})).await.json;
+    let second = ada.post(&format!("{path}&limit=1&before={}", first["next"]), json!({"mine": true})).await.json;
+    assert_eq!([&first, &second].map(|page| column(&page["calls"], "/votes/0/action")), [["approve"], ["modify"]]);
+    assert_eq!(ada.post(path, json!({"text": "3333"})).await.status, 403);
 }

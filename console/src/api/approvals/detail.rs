@@ -6,19 +6,16 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::history::{History, Redecision, payload};
-use super::policy;
+use super::policy::{self, REVIEWERS};
 use super::request::{PENDING, Summary, binding, present, status};
 use crate::api::error::ApiError;
 use crate::api::extract::{ApiResult, Json, Path, Query, TenantQuery};
 use crate::api::lookup;
 use crate::api::payloads::{self, Availability, Payload};
 use crate::api::runs::Run;
-use crate::app::deadline;
 use crate::index::{Outcome, code_name};
 use crate::session::{Person, Role};
 
-/// The roles that read the arguments of a waiting call.
-const REVIEWERS: [Role; 3] = [Role::Approver, Role::TenantAdmin, Role::Auditor];
 /// The roles that vote, in the order in which a session's credentials are chosen.
 pub const VOTERS: [Role; 2] = [Role::Approver, Role::TenantAdmin];
 
@@ -66,15 +63,20 @@ pub struct Detail {
 pub async fn show(person: Person, Path(id): Path<String>, Query(query): Query<TenantQuery>) -> ApiResult<Detail> {
     let tenant = person.tenant_for(query.tenant.as_deref())?;
     let voter = person.acting_as(&VOTERS).ok();
-    let info = lookup::approval(&person.client, &tenant, &id).await?;
+    let mut info = lookup::approval(&person.client, &tenant, &id).await?;
     let (run, history, policy) = tokio::try_join!(
         lookup::run(&person.client, &tenant, &info.run_id),
         async { History::read(&person.client, &tenant, &info, false).await.map_err(ApiError::from) },
-        read_policy(voter.as_ref().unwrap_or(&person), &tenant, &id),
+        policy::read(voter.as_ref().unwrap_or(&person), &tenant, &id),
     )?;
     let (outcome, opened) = (history.outcome(&info), history.opened.as_ref());
     let original = opened.and_then(|call| call.requested_arguments());
-    let arguments = arguments(&person, &tenant, &info, original).await?;
+    let arguments = if policy::is_outsider(&person, &info, &policy) {
+        policy::withhold(&mut info);
+        Payload::absent(Availability::Forbidden)
+    } else {
+        arguments(&person, &tenant, &info, original).await?
+    };
     let changed = history.votes.iter().rev().filter(|vote| vote.counted).find_map(|vote| payload(vote, "modified"));
     let modified = changed.or_else(|| opened?.payload("modified"));
     let obstacle = match &voter {
@@ -84,16 +86,9 @@ pub async fn show(person: Person, Path(id): Path<String>, Query(query): Query<Te
     let may_withdraw = obstacle.is_none() && !info.start_by.is_empty();
     let no_vote = if status(&info) == PENDING { obstacle } else { Some("This request has ended.".to_owned()) };
     let has_agreed = voter.and_then(|voter| voter.subject).is_some_and(|subject| info.agreed.contains(&subject));
-    let no_approval = match arguments.state {
-        Availability::Present if outcome == Some(Outcome::Void) => {
-            Some("The call's run has ended, so it cannot start.")
-        }
-        Availability::Present => has_agreed.then_some("You have approved this call; it waits for other approvers."),
-        Availability::Erased => Some("The arguments were erased, so this call cannot be approved."),
-        _ => Some("The arguments cannot be shown in full, so this call cannot be approved."),
-    };
+    let no_approval = why_no_approval(&arguments, outcome, has_agreed);
     let reason = |id: &String| policy.reasons.iter().find(|reason| reason.name == *id).map(|reason| &reason.value);
-    let rules = opened.iter().flat_map(|call| &call.decision.rules.shown);
+    let rules = opened.iter().flat_map(|call| policy::waiting_rules(&call.decision, history.has_baseline, &policy));
     let tool: Value = serde_json::from_str(&policy.tool).unwrap_or_default();
     Ok(Json(Detail {
         now: assent_time::now().to_string(),
@@ -128,6 +123,18 @@ pub async fn show(person: Person, Path(id): Path<String>, Query(query): Query<Te
     }))
 }
 
+/// Why a person who may vote cannot approve.
+fn why_no_approval(arguments: &Payload, outcome: Option<Outcome>, has_agreed: bool) -> Option<&'static str> {
+    match arguments.state {
+        Availability::Present if outcome == Some(Outcome::Void) => {
+            Some("The call's run has ended, so it cannot start.")
+        }
+        Availability::Present => has_agreed.then_some("You have approved this call; it waits for other approvers."),
+        Availability::Erased => Some("The arguments were erased, so this call cannot be approved."),
+        _ => Some("The arguments cannot be shown in full, so this call cannot be approved."),
+    }
+}
+
 fn code_names(codes: &[u16]) -> Vec<&'static str> {
     codes.iter().copied().map(code_name).collect()
 }
@@ -143,14 +150,6 @@ fn vote(vote: &Vote) -> Value {
         "status": vote.status, "codes": code_names(&vote.codes), "modified": payload(vote, "modified").map(reference),
         "justification": payload(vote, "justification").or_else(|| payload(vote, "question")).map(reference),
     })
-}
-
-async fn read_policy(person: &Person, tenant: &str, id: &str) -> Result<v1::ApprovalPolicyResponse, ApiError> {
-    if !REVIEWERS.contains(&person.role) {
-        return Ok(v1::ApprovalPolicyResponse::default());
-    }
-    let request = v1::ApprovalPolicyRequest { tenant: tenant.to_owned(), approval_id: id.to_owned() };
-    Ok(person.client.approval_policy(request, deadline()).await?)
 }
 
 /// The arguments that would run. Once the ledger no longer lists them, those that the agent sent, for a person who reads payloads.

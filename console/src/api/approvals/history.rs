@@ -26,6 +26,8 @@ pub struct Redecision {
 pub struct History {
     /// The call when the request was opened.
     pub opened: Option<CallRecord>,
+    /// Whether the operator's baseline took part in that decision.
+    pub has_baseline: bool,
     /// The call after the latest entry about it.
     pub call: Option<CallRecord>,
     /// The votes on this request, counted or not.
@@ -118,7 +120,11 @@ impl History {
         if let Some(approval) = call.approvals.iter().find(|known| known.id == id) {
             self.votes.clone_from(&approval.votes);
         }
-        self.opened.get_or_insert_with(|| call.clone());
+        if self.opened.is_none() {
+            self.has_baseline =
+                entry.body_value().is_ok_and(|body| body.get("effects").is_some_and(|it| it.get("baseline").is_some()));
+            self.opened = Some(call.clone());
+        }
         self.call = Some(call);
     }
 

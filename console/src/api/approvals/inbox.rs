@@ -1,10 +1,17 @@
-//! The list of a tenant's approval requests.
+//! The list of a tenant's approval requests, and which of them the person can answer.
 
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+
+use assent_calls::TextSearch;
 use assent_sdk::{Client, v1};
 use axum::extract::State;
 use serde::{Deserialize, Serialize};
 
-use super::request::{GRANTED, PENDING, Summary};
+use super::gist::{self, Excerpt};
+use super::policy::{self, Turn};
+use super::request::{GRANTED, PENDING, Summary, status};
+use super::{VOTERS, text_search};
 use crate::api::error::ApiError;
 use crate::api::extract::{ApiResult, Json, Query};
 use crate::app::{App, deadline};
@@ -26,57 +33,123 @@ pub struct Filter {
     tenant: Option<String>,
     #[serde(default)]
     status: Status,
-    /// `false` leaves out the arguments, which the ledger would record as read.
+    /// `false` leaves out the arguments, which the ledger would record as read, and the person's turn.
     preview: Option<bool>,
+}
+
+/// The text to find. It can be personal data, so it arrives in a body and never in an address.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub struct Wanted {
+    text: String,
 }
 
 #[derive(Serialize)]
 pub struct Inbox {
-    /// Pending requests by their expiry, then the others, newest first.
-    approvals: Vec<Summary>,
+    /// The requests that await the person, then other pending ones, each by their expiry; then the others, newest first.
+    approvals: Vec<Row>,
     more: bool,
     now: String,
 }
 
-pub async fn list(State(app): State<App>, person: Person, Query(filter): Query<Filter>) -> ApiResult<Inbox> {
-    let tenant = person.tenant_for(filter.tenant.as_deref())?;
-    // Every credential of a tenant may read this list without arguments, so the monitor's view reveals nothing more.
-    if let Some(monitor) = app.monitor().filter(|_| filter.preview == Some(false))
-        && let Ok(inbox) = read(&monitor, &tenant, filter.status).await
-    {
-        return Ok(Json(inbox));
-    }
-    read(&person.client, &tenant, filter.status).await.map(Json)
+#[derive(Serialize)]
+struct Row {
+    #[serde(flatten)]
+    summary: Summary,
+    turn: Turn,
+    gist: Vec<Excerpt>,
 }
 
-async fn read(client: &Client, tenant: &str, wanted: Status) -> Result<Inbox, ApiError> {
-    let status = match wanted {
+/// A request, and the person's part in it.
+type Request = (v1::ApprovalInfo, Turn);
+
+pub async fn list(app: State<App>, person: Person, filter: Query<Filter>) -> ApiResult<Inbox> {
+    search(app, person, filter, Json(Wanted::default())).await
+}
+
+pub async fn search(
+    State(app): State<App>,
+    person: Person,
+    Query(filter): Query<Filter>,
+    Json(wanted): Json<Wanted>,
+) -> ApiResult<Inbox> {
+    let (tenant, text) = (person.tenant_for(filter.tenant.as_deref())?, text_search(&wanted.text)?);
+    let is_plain = filter.preview == Some(false);
+    // Every credential of a tenant may read this list without arguments, so the monitor's view reveals nothing more.
+    let monitored = match app.monitor().filter(|_| is_plain) {
+        Some(monitor) => read(&monitor, &tenant, filter.status).await.ok(),
+        None => None,
+    };
+    let (mut requests, more) = match monitored {
+        Some(listing) => listing,
+        None => read(&person.client, &tenant, filter.status).await?,
+    };
+    if is_plain {
+        requests.iter_mut().for_each(|(info, _)| policy::withhold(info));
+    } else if let Ok(voter) = person.acting_as(&VOTERS) {
+        assign_turns(&person, &voter, &tenant, &mut requests).await?;
+    }
+    let inbox = tokio::task::spawn_blocking(move || arrange(&tenant, requests, text.as_ref(), more)).await;
+    inbox.map(Json).map_err(|error| ApiError::internal(format!("cannot list the requests: {error}")))
+}
+
+/// The requests with a status, and whether the ledger has more than were read.
+async fn read(client: &Client, tenant: &str, wanted: Status) -> Result<(Vec<Request>, bool), ApiError> {
+    let name = match wanted {
         Status::Pending => PENDING,
         Status::Approved => GRANTED,
         Status::All => "",
     };
-    let (name, status) = (tenant.to_owned(), status.to_owned());
-    let mut request = v1::ListRequest { tenant: name, status, limit: LIST_PAGE, ..Default::default() };
-    let mut approvals = Vec::new();
+    let is_wanted = |info: &v1::ApprovalInfo| match wanted {
+        Status::Pending => status(info) == PENDING,
+        Status::Approved => !info.start_by.is_empty(),
+        Status::All => true,
+    };
+    let mut request =
+        v1::ListRequest { tenant: tenant.to_owned(), status: name.to_owned(), limit: LIST_PAGE, ..Default::default() };
+    let mut requests = Vec::new();
     for _ in 0..INBOX_PAGES_MAX {
         let page = client.approvals(request.clone(), deadline()).await?;
-        approvals.extend(page.approvals.into_iter().map(|info| Summary::new(tenant, info)));
+        requests.extend(page.approvals.into_iter().filter(is_wanted).map(|info| (info, Turn::Others)));
         request.after = page.next_after;
         if request.after.is_empty() {
             break;
         }
     }
-    approvals.retain(|approval| match wanted {
-        Status::Pending => approval.status == PENDING,
-        Status::Approved => approval.start_by.is_some(),
-        Status::All => true,
+    Ok((requests, !request.after.is_empty()))
+}
+
+async fn assign_turns(person: &Person, voter: &Person, tenant: &str, requests: &mut [Request]) -> Result<(), ApiError> {
+    // The voter's roles and the agent's owners are the same for all requests of one caller in one environment.
+    let mut policies = BTreeMap::new();
+    for (info, turn) in requests {
+        let policy = match policies.entry((info.environment.clone(), info.subject.clone(), info.on_behalf_of.clone())) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(place) => place.insert(policy::read(voter, tenant, &info.approval_id).await?),
+        };
+        *turn = Turn::of(voter, info, policy);
+        if policy::is_outsider(person, info, policy) {
+            policy::withhold(info);
+        }
+    }
+    Ok(())
+}
+
+fn arrange(tenant: &str, mut requests: Vec<Request>, text: Option<&TextSearch>, more: bool) -> Inbox {
+    if let Some(text) = text {
+        requests.retain(|(info, _)| {
+            let names = [&info.tool, &info.subject, &info.run_id, &info.end_user].into_iter().chain(&info.on_behalf_of);
+            names.map(String::as_bytes).chain([&info.inputs[..]]).any(|field| text.find(field).is_some())
+        });
+    }
+    let rank = |(info, turn): &Request| (info.status != PENDING, *turn != Turn::Mine);
+    requests.sort_by(|a, b| {
+        let by_expiry = a.0.expires.cmp(&b.0.expires);
+        rank(a).cmp(&rank(b)).then(if a.0.status == PENDING { by_expiry } else { by_expiry.reverse() })
     });
-    approvals.sort_by(|a, b| match (a.status == PENDING, b.status == PENDING) {
-        (true, true) => a.expires.cmp(&b.expires),
-        (false, false) => b.expires.cmp(&a.expires),
-        (a, b) => b.cmp(&a),
-    });
-    let more = approvals.len() > INBOX_MAX || !request.after.is_empty();
-    approvals.truncate(INBOX_MAX);
-    Ok(Inbox { approvals, more, now: assent_time::now().to_string() })
+    let more = more || requests.len() > INBOX_MAX;
+    requests.truncate(INBOX_MAX);
+    let gists = gist::of(&Vec::from_iter(requests.iter().map(|(info, _)| (info.tool.as_str(), &info.inputs[..]))));
+    let row = |((info, turn), gist)| Row { summary: Summary::new(tenant, info), turn, gist };
+    Inbox { approvals: requests.into_iter().zip(gists).map(row).collect(), more, now: assent_time::now().to_string() }
 }

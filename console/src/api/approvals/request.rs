@@ -18,7 +18,7 @@ pub const GRANTED: &str = "used";
 pub struct Summary {
     id: String,
     tenant: String,
-    pub status: String,
+    status: String,
     decision_id: String,
     subject: String,
     on_behalf_of: Vec<String>,
@@ -33,9 +33,9 @@ pub struct Summary {
     signatures_required: bool,
     conditions: Vec<String>,
     fields: Vec<String>,
-    pub expires: String,
+    expires: String,
     /// The deadline of an approved call that has not started.
-    pub start_by: Option<String>,
+    start_by: Option<String>,
     /// `end-user` or `run`, if no other can use the approval.
     bound_to: Option<String>,
     successor: Option<String>,

@@ -31,8 +31,20 @@ impl Snapshot<'_> {
         Ok(call.filter(|call| self.scope.includes(&call.tenant) && call.time >= self.oldest))
     }
 
-    /// The newest calls before a position, and the position before which the next page continues.
+    /// A page of [`Self::call_rows`] in the JSON API.
     pub(crate) fn calls(&self, filter: &Filter, before: Option<u64>, limit: usize) -> Result<Value> {
+        let (calls, next) = self.call_rows(filter, before, limit)?;
+        let calls: Vec<_> = calls.iter().map(CallRow::to_json).collect();
+        Ok(json!({"calls": calls, "next": next, "position": self.position}))
+    }
+
+    /// The newest calls before a position, and the position before which the next page continues.
+    pub(crate) fn call_rows(
+        &self,
+        filter: &Filter,
+        before: Option<u64>,
+        limit: usize,
+    ) -> Result<(Vec<CallRow>, Option<u64>)> {
         let selection = self.select(filter)?;
         let mut positions = self.positions(&selection)?;
         positions.end = positions.end.min(before.unwrap_or(u64::MAX));
@@ -55,10 +67,10 @@ impl Snapshot<'_> {
             let call: CallRow = serde_json::from_str(&data)?;
             let is_certain = selection.get(shape).is_some_and(|(_, result)| *result == Match::Yes);
             if is_certain || filter.test(&call.shape, selection.text.as_deref()) == Match::Yes {
-                calls.push(call.to_json());
+                calls.push(call);
             }
         }
-        Ok(json!({"calls": calls, "next": next, "position": self.position}))
+        Ok((calls, next))
     }
 
     /// The positions of the newest `wanted` selected calls, in descending order.
