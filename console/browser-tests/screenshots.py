@@ -42,6 +42,7 @@ def pages(approval: str) -> dict[str, tuple[str | None, str]]:
         "sign-in": (None, "/sign-in"),
         "inbox": ("approver", "/approvals"),
         "approvals": ("approver", f"/approvals/{approval}"),
+        "history": ("auditor", "/approvals/history"),
         "activity": ("admin", "/activity?last=15m"),
         "runs": ("admin", "/runs"),
         "run": ("admin", "/runs/claim-2077"),

@@ -139,3 +139,24 @@ def test_a_passkey_approval_verifies_offline_and_cannot_be_forged(
             return report.startswith("VALID") and "bank: 2 signed votes" in report and first in report
 
         until("the archive", is_verified)
+
+
+def test_bulk_approval_signs_each_call(visits: Visits, console: Console, ledger: Ledger, tmp_path: Path) -> None:
+    (tmp_path / "policy.yaml").write_text(POLICY.replace("required: 2, ", ""))
+    tenant, named = Tenant(ledger, "bulk", tmp_path / "policy.yaml"), copy.copy(console)
+    named.url = console.url.replace("127.0.0.1", "localhost")
+    page = visits.open(named, tenant.token("approver"), "/approvals/keys")
+    plug_in_authenticator(page)
+    button(page, "Add a passkey").click()
+    fingerprint = page.locator(".notice .copyable").inner_text().strip()
+    confirm(visits.open(console, tenant.token("admin"), "/approvals/keys"), fingerprint, "Enrol first key")
+    for amount in range(3):
+        tenant.ask("pay", {"amount": amount})
+    page.goto("/approvals")
+    page.get_by_label("Select all").check()
+    button(page, "Approve 3…").click()
+    expect(page.get_by_role("dialog")).to_contain_text("signs each of 3 calls")
+    button(page, "Approve 3 calls").click()
+    expect(page.get_by_text("You approved 3 calls")).to_be_visible()
+    assert len(tenant.entries("assent.approval.signed")) == 3
+    assert [tenant.call("pay", {"amount": amount})["verdict"] for amount in range(3)] == ["allow"] * 3

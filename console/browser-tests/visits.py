@@ -47,7 +47,7 @@ class Console:
     def __init__(self, ledger: Ledger, *flags: str | Path) -> None:
         log = ledger.folder / f"console-{uuid.uuid4()}.log"
         command = (PROGRAMS / "assent-console", "--config", ledger.config, "--listen", "127.0.0.1:0", *flags)
-        self.process = Process(command, log)
+        self._command, self.process = command, Process(command, log)
         self.url = self.process.printed(r"Console: (\S+)\n")
 
     @classmethod
@@ -58,6 +58,13 @@ class Console:
 
     def stop(self) -> None:
         self.process.kill()
+
+    def restart(self) -> None:
+        """Kills the console, and starts it again with the same address and data."""
+        self.stop()
+        command = [self.url.partition("//")[2] if word == "127.0.0.1:0" else word for word in self._command]
+        self.process = Process(command, self.process.log.with_name(f"console-{uuid.uuid4()}.log"))
+        self.process.printed(r"Console: (\S+)\n")
 
     def session(self, token: Path) -> Any:
         """Signs in without a page, and returns the browser's storage state for that session."""

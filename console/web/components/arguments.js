@@ -1,7 +1,7 @@
 // A call's arguments, exactly as recorded.
 
 import { count, plural } from "../lib/format.js";
-import { codePoints, plainText, splitInvisible } from "../lib/invisible.js";
+import { codePoints, plainText, splitInvisible, usesCrlf } from "../lib/invisible.js";
 import { indent, members, stringValue, tokenize } from "../lib/json.js";
 import { COLLAPSED_CHARACTERS, COLLAPSED_LINES, STRAY_LETTERS_MAX } from "../lib/limits.js";
 import { html, useLayoutEffect, useMemo, useRef, useState } from "../lib/preact.js";
@@ -18,6 +18,7 @@ import { Text, revealed } from "./text.js";
  * @property {string | null} string the value, if it is a string
  * @property {string | null} start the part that is shown at first, if the value is long
  * @property {number} characters
+ * @property {boolean} crlf whether its line breaks are CRLF, which `string` has as LF
  * @property {boolean} invisible
  * @property {string} stray the first letters that are foreign to their words
  */
@@ -29,7 +30,9 @@ import { Text, revealed } from "./text.js";
 function parse(text) {
   const found = members(text);
   return (found ?? [{ name: null, text }]).map(({ name, text }) => {
-    const string = found && stringValue(text);
+    const recorded = found && stringValue(text);
+    const crlf = usesCrlf(recorded ?? "");
+    const string = recorded && crlf ? recorded.replaceAll("\r", "") : recorded;
     const tokens = string === null ? tokenize(text) : null;
     const shown = string ?? (tokens ? indent(tokens).reduce((all, token) => all + token.text, "") : text);
     const characters = [...shown];
@@ -38,8 +41,9 @@ function parse(text) {
       name,
       text,
       string,
+      crlf,
       start: start === shown ? null : start,
-      characters: string === null ? [...text].length : characters.length,
+      characters: [...(recorded ?? text)].length,
       invisible: splitInvisible(shown, true).some(part => part.hidden),
       stray: [...new Set(splitMixed(shown).flatMap(part => (part.mixed ? [...strayLetters(part.text)] : [])))]
         .slice(0, STRAY_LETTERS_MAX)
@@ -103,11 +107,12 @@ export function Arguments({ view, notes }) {
   if (view.list[0].name === null) return html`<div class="arguments-none">${value(0)}</div>`;
   return html`<dl class="arguments">
     ${view.list.map(
-      ({ name, invisible, stray }, at) =>
+      ({ name, crlf, invisible, stray }, at) =>
         html`<div>
           <dt><${Text} value=${name} mono /></dt>
           <dd>
             ${value(at)}${invisible && html`<${Badge} tone="warn" icon="eye-off">Contains invisible characters<//>`}
+            ${crlf && html`<span class="argument-note">Lines end with CRLF</span>`}
             ${stray && html`<${Badge} tone="warn" icon="alert">Mixes scripts: ${codePoints(stray)}<//>`}
             ${notes?.get(name) && html`<span class="argument-note"><${Text} value=${notes.get(name)} /></span>`}
           </dd>

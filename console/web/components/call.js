@@ -38,6 +38,8 @@ export const MODES = {
 /** The taint sources that can carry a prompt injection. */
 const UNTRUSTED = ["web", "rag", "email", "retrieved-doc"];
 
+export const UNLABELLED = "No untrusted label. Only tools and steps that declare labels are tracked.";
+
 /** @param {string} source */
 export const isUntrusted = source => UNTRUSTED.includes(source);
 

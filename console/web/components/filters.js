@@ -20,31 +20,57 @@ export function useFilters() {
 /** @param {{ label: string }} props */
 export function Search({ label }) {
   const [{ q = "" }, setFilters] = useFilters();
+  /** @param {string} value */
+  const change = value => setFilters({ q: value }, { replace: Boolean(q) });
+  return html`<${SearchField} label=${label} value=${q} onChange=${change} />`;
+}
+
+/**
+ * Reports its text after a pause in typing. Enter reports it immediately and leaves the field, so that shortcuts work.
+ * @param {{ label: string, value: string, onChange: (value: string) => void }} props
+ */
+export function SearchField({ label, value, onChange }) {
   const [typed, setTyped] = useState(/** @type {string | null} */ (null));
   const timer = useRef(0);
   useEffect(() => () => clearTimeout(timer.current), []);
+  /** @param {string} text */
+  function report(text) {
+    clearTimeout(timer.current);
+    onChange(text);
+    setTyped(null);
+  }
   /** @param {Event & { currentTarget: HTMLInputElement }} event */
   function input({ currentTarget: { value } }) {
     setTyped(value);
     clearTimeout(timer.current);
-    timer.current = setTimeout(
-      () => (setFilters({ q: value }, { replace: Boolean(q) }), setTyped(null)),
-      TYPING_PAUSE_MS,
-    );
+    timer.current = setTimeout(() => report(value), TYPING_PAUSE_MS);
+  }
+  /** @param {KeyboardEvent & { currentTarget: HTMLInputElement }} event */
+  function press({ key, isComposing, currentTarget: field }) {
+    if (key !== "Enter" || isComposing) return;
+    report(field.value);
+    field.blur();
   }
   return html`<div class="search">
     <${Icon} name="search" />
-    <input type="search" aria-label=${label} placeholder=${label} value=${typed ?? q} onInput=${input} />
+    <input
+      type="search"
+      aria-label=${label}
+      placeholder=${label}
+      value=${typed ?? value}
+      onInput=${input}
+      onKeyDown=${press}
+    />
   </div>`;
 }
 
-/** @param {{ name: string, label: string, options: [value: string, label: string][] }} props */
-export function Choice({ name, label, options }) {
+/** @param {{ name: string, label: string, unset?: string, options: [value: string, label: string][] }} props */
+export function Choice({ name, label, unset, options }) {
   const [query, setFilters] = useFilters();
   /** @param {Event & { currentTarget: HTMLSelectElement }} event */
   const change = event => setFilters({ [name]: event.currentTarget.value });
   return html`<select aria-label=${label} value=${query[name] ?? ""} onChange=${change}>
-    <option value="">Any ${label.toLowerCase()}</option>
+    <option value="">${unset ?? `Any ${label.toLowerCase()}`}</option>
     ${options.map(([value, text]) => html`<option value=${value}>${text}</option>`)}
   </select>`;
 }

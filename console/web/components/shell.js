@@ -15,6 +15,7 @@ import { theme } from "../lib/theme.js";
 import { ROUTES, match } from "../routes.js";
 import { Button } from "./controls.js";
 import { Icon } from "./icon.js";
+import { EngagedSwitches } from "./kill-switch.js";
 import { Page, Tabs } from "./layout.js";
 import { Outlet } from "./outlet.js";
 import { Empty } from "./states.js";
@@ -155,6 +156,6 @@ export function Shell({ session }) {
         <${Account} session=${session} />
       </div>
     </header>
-    <main id="main">${content()}</main>
+    <main id="main"><${EngagedSwitches} session=${session} />${content()}</main>
   </div>`;
 }

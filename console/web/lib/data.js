@@ -1,6 +1,6 @@
 // Hooks that load data and run actions.
 
-import { ApiError, apiUrl, get } from "./api.js";
+import { ApiError, apiUrl, get, post } from "./api.js";
 import { RECONNECTED, connection, listen } from "./events.js";
 import { POLL_MS, RELOAD_GAP_MS, RETRY_MS } from "./limits.js";
 import { useEffect, useRef, useState } from "./preact.js";
@@ -21,6 +21,7 @@ import { useStore } from "./store.js";
  * @property {string[]} [on] reload after these live events
  * @property {(event: any) => boolean} [when] restricts `on` to the events that concern this data
  * @property {boolean} [keep] show the previous address's data until the new data arrives
+ * @property {object} [body] read with POST, for a query that must not appear in an address
  */
 
 /**
@@ -31,8 +32,8 @@ import { useStore } from "./store.js";
  * @param {Refresh} [refresh]
  * @returns {Resource<T>}
  */
-export function useData(path, query = {}, { every, on = [], when, keep = false } = {}) {
-  const url = path && apiUrl(path, query);
+export function useData(path, query = {}, { every, on = [], when, keep = false, body } = {}) {
+  const url = path && `${apiUrl(path, query)} ${JSON.stringify(body)}`;
   const [state, setState] = useState(/** @type {{ url?: string | null, data?: T, error?: Error }} */ ({}));
   const reload = useRef(() => {});
   const concerns = useRef(when);
@@ -59,7 +60,8 @@ export function useData(path, query = {}, { every, on = [], when, keep = false }
       clearTimeout(timer);
       [inFlight, outdated, dueAt] = [true, false, Infinity];
       const startedAt = performance.now();
-      const result = await get(/** @type {string} */ (path), query, abort.signal).then(
+      const target = /** @type {string} */ (path);
+      const result = await (body ? post(target, body, query) : get(target, query, abort.signal)).then(
         data => ({ data, error: undefined }),
         (/** @type {Error} */ error) => ({ data: undefined, error }),
       );

@@ -48,6 +48,14 @@ export function splitInvisible(text, block = false) {
 }
 
 /**
+ * Whether every line break of a text is CRLF, as in a mail. Mixed line breaks stay suspicious.
+ * @param {string} text
+ */
+export function usesCrlf(text) {
+  return text.includes("\r\n") && !/\r(?!\n)|(?<!\r)\n/.test(text);
+}
+
+/**
  * The code points of a text: "U+202E U+200B".
  * @param {string} text
  */

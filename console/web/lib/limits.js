@@ -32,3 +32,8 @@ export const BARS_MAX = 64;
 export const STREAMS_MAX = 3;
 /** Code points that the warning about mixed scripts lists. */
 export const STRAY_LETTERS_MAX = 3;
+/** Requests that one bulk action covers. */
+export const BULK_MAX = 50;
+/** Rows of a CSV file, and of each page that is read for it. */
+export const EXPORT_ROWS_MAX = 10_000;
+export const EXPORT_PAGE_ROWS = 200;

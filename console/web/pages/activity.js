@@ -3,9 +3,11 @@
 import { CallDetail } from "../components/call-detail.js";
 import { OUTCOMES } from "../components/call.js";
 import { Button } from "../components/controls.js";
+import { ExportButton, allPages } from "../components/export.js";
 import { Chip, Chips, Choice, Search, useFilters } from "../components/filters.js";
 import { IndexState } from "../components/index-state.js";
 import { Page, Tabs } from "../components/layout.js";
+import { get } from "../lib/api.js";
 import { html } from "../lib/preact.js";
 import { Calls } from "./activity/calls.js";
 import { Charts, period } from "./activity/charts.js";
@@ -13,6 +15,9 @@ import { Top } from "./activity/top.js";
 
 const EXACT = ["agent", "tool", "rule", "run"];
 const FILTERS = [...EXACT, "q", "verdict", "outcome"];
+const EXPORTED = "seq time agent tool run environment verdict effective outcome rules cause approval duration_ms".split(
+  " ",
+);
 const PERIODS = ["15m", "1h", "24h", "7d", "30d"].map(value => ({ value, label: value }));
 const VERDICTS = [
   ["allow", "Allow"],
@@ -32,8 +37,10 @@ export default function Activity({ session }) {
   /** @param {string | null} value */
   const setLast = value => setFilters({ last: value, from: null, until: null });
 
-  const periods = html`<${Tabs} label="Period" value=${last} options=${PERIODS} onChange=${setLast} />`;
-  return html`<${Page} title="Activity" subtitle="Every call, as the ledger decided it." actions=${periods}>
+  const all = () => allPages("calls", part => get("/api/calls", { ...filters, ...part }));
+  const actions = html`${session.index && html`<${ExportButton} name="calls" columns=${EXPORTED} rows=${all} />`}
+    <${Tabs} label="Period" value=${last} options=${PERIODS} onChange=${setLast} />`;
+  return html`<${Page} title="Activity" subtitle="Every call, as the ledger decided it." actions=${actions}>
     <${IndexState} />
     <div class="row filters" role="search">
       <${Search} label="Search agents, tools and rules" />

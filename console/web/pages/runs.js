@@ -2,6 +2,7 @@
 
 import { Agent, MODES, Status, isUntrusted, runHref } from "../components/call.js";
 import { Button } from "../components/controls.js";
+import { ExportButton, allPages } from "../components/export.js";
 import { Chips, Choice, Pager, Search, useFilters } from "../components/filters.js";
 import { IndexState } from "../components/index-state.js";
 import { Card, Page } from "../components/layout.js";
@@ -9,18 +10,20 @@ import { Empty, Loaded, Notice } from "../components/states.js";
 import { Table } from "../components/table.js";
 import { Text } from "../components/text.js";
 import { Time } from "../components/time.js";
+import { get } from "../lib/api.js";
 import { useData } from "../lib/data.js";
 import { count, plural } from "../lib/format.js";
 import { useHeld, useStill } from "../lib/held.js";
 import { PAGE_ROWS } from "../lib/limits.js";
 import { html } from "../lib/preact.js";
 import { href } from "../lib/router.js";
-import { EngagedSwitches } from "./runs/kill-switch.js";
 import { Run } from "./runs/run.js";
 
 /** @typedef {import("../lib/session.js").Session} Session */
 /** @typedef {import("../lib/types.js").RunSummary} RunSummary */
 /** @typedef {{ runs: RunSummary[], next: string | null }} RunPage */
+
+const EXPORTED = ["id", "agent", "mode", "closed", "started", "last_time", "calls", "denied", "waited", "taint"];
 
 /**
  * @param {number} value
@@ -101,9 +104,14 @@ function RunList({ session }) {
         ${runs.length ? html`<${Table} label="Most recently active runs first" rows=${runs} rowKey=${(/** @type {RunSummary} */ run) => run.id} columns=${COLUMNS} />` : empty}
       </div>
       <${Pager} next=${next} />`;
-  return html`<${Page} title="Runs" subtitle="One task of one agent: its calls, its taint and its mode.">
+  const all = () => allPages("runs", part => get("/api/runs", { ...request, ...part }));
+  const actions = session.index && html`<${ExportButton} name="runs" columns=${EXPORTED} rows=${all} />`;
+  return html`<${Page}
+    title="Runs"
+    subtitle="One task of one agent: its calls, its taint and its mode."
+    actions=${actions}
+  >
     <${IndexState} />
-    <${EngagedSwitches} session=${session} />
     ${mode !== "quarantined" && html`<${Quarantines} />`}
     <div class="row filters" role="search">
       <${Search} label="Search by run id" />

@@ -2,6 +2,7 @@
 
 import { Badge } from "../components/badge.js";
 import { Meter } from "../components/chart.js";
+import { ExportButton } from "../components/export.js";
 import { Card, Page, Stat, Tabs } from "../components/layout.js";
 import { Empty, Loaded, Notice } from "../components/states.js";
 import { Table } from "../components/table.js";
@@ -192,7 +193,12 @@ export default function UsagePage({ session }) {
     { days },
     { every: all ? RANKING_REFRESH_MS : REFRESH_MS },
   );
-  const actions = html`${
+  /** @type {(tenant: Tenant) => object[]} */
+  const exported = ({ tenant, totals, days }) =>
+    all ? [{ tenant, ...totals }] : days.map(({ day, totals }) => ({ day, ...totals }));
+  const columns = [all ? "tenant" : "day", "calls", "stored_bytes", "refusals"];
+  const actions = html`${usage.data && html`<${ExportButton} name="usage" columns=${columns} rows=${() => usage.data?.tenants.flatMap(exported) ?? []} />`}
+    ${
       session.can.cluster &&
       html`<${Tabs}
         label="Scope"

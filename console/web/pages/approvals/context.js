@@ -1,12 +1,12 @@
 // What an approver needs besides the arguments: who asks, why the call waits, the votes, and the run so far.
 
 import { Badge } from "../../components/badge.js";
-import { MODES, Status, Taint, isUntrusted, runHref, runPath } from "../../components/call.js";
-
+import { MODES, Status, Taint, UNLABELLED, isUntrusted, runHref, runPath } from "../../components/call.js";
 import { Icon } from "../../components/icon.js";
 import { Card, Facts } from "../../components/layout.js";
 import { Payload } from "../../components/payload.js";
 import { Loaded } from "../../components/states.js";
+import { Table } from "../../components/table.js";
 import { Text } from "../../components/text.js";
 import { Time } from "../../components/time.js";
 import { Timeline, VOTES } from "../../components/timeline.js";
@@ -34,10 +34,32 @@ function factText({ fact, key, seq }) {
 }
 
 /**
- * Who asks, why the call waits, and the run's taint.
- * @param {{ approval: Detail, session: Session }} props
+ * A fact, with a link to the call whose result supplied it.
+ * @param {{ reference: Detail["facts"][number], runId: string, linked: boolean }} props
  */
-export function Circumstances({ approval, session }) {
+function Fact({ reference, runId, linked }) {
+  const text = html`<${Text} value=${factText(reference)} />`;
+  const { fact, seq } = reference;
+  return html`<div>${linked && fact && seq ? html`<a href=${runHref(runId, { call: seq })}>${text}</a>` : text}</div>`;
+}
+
+/**
+ * What the policy declares about the tool.
+ * @param {{ approval: Detail }} props
+ */
+export function Traits({ approval }) {
+  return html`<div class="row muted">
+    ${approval.tool_description && html`<${Text} value=${approval.tool_description} block />`}
+    ${approval.tool_category === "irreversible_write" && html`<${Badge}>Irreversible<//>`}
+    ${["high", "critical"].includes(approval.tool_risk_tier ?? "") && html`<${Badge}>Risk: ${approval.tool_risk_tier}<//>`}
+  </div>`;
+}
+
+/**
+ * Who asks, why the call waits, and the run's taint.
+ * @param {{ approval: Detail, session: Session, brief?: boolean }} props `brief` leaves out what is as usual
+ */
+export function Circumstances({ approval, session, brief }) {
   const { subject, on_behalf_of, run_id, run, rules, codes } = approval;
   const runName = html`<${Text} value=${run_id} />`;
   const taint = run?.taint.filter(label => label.source !== "tool-output") ?? [];
@@ -60,30 +82,37 @@ export function Circumstances({ approval, session }) {
           <${Text} value=${approval.end_user} /><span class="muted">as the agent claims; not verified</span>
         </div>`,
       ],
-      ["Valid for", BINDINGS[approval.bound_to ?? ""] ?? "This call by this agent, in any run"],
+      !brief && ["Valid for", BINDINGS[approval.bound_to ?? ""] ?? "This call by this agent, in any run"],
       rules.length + codes.length > 0 && [
         approval.status === "pending" ? "Why it waits" : "Why it waited",
         rules.length ? reasons : html`<${Text} value=${codes.join(", ")} mono />`,
       ],
       approval.reasons.length > 0 && ["Reasons", lines(approval.reasons.map(sentence))],
-      approval.facts.length > 0 && ["Relied on", lines(approval.facts.map(factText))],
-      run_id && [
-        "Run",
-        html`<div class="row">
-          ${session.can.runs ? html`<a href=${runHref(run_id)}>${runName}</a>` : runName}
-          <span class="muted">in <${Text} value=${approval.environment} /></span>
-          ${run && run.mode !== "normal" && html`<${Status} looks=${MODES} value=${run.mode} />`}
-        </div>`,
+      approval.facts.length > 0 && [
+        "Relied on",
+        approval.facts.map(
+          reference => html`<${Fact} reference=${reference} runId=${run_id} linked=${session.index} />`,
+        ),
       ],
-      run && [
-        "Taint",
-        html`<div class="row">
-          ${taint.map(label => html`<${Taint} label=${label} />`)}
-          <span class="muted"
-            >${untrusted ? "Untrusted content may have steered this call." : "The run has read nothing untrusted."}</span
-          >
-        </div>`,
-      ],
+      brief && approval.arguments_modified && ["Arguments", "As an approver changed them"],
+      brief && approval.conditions.length > 0 && ["Conditions", lines(approval.conditions)],
+      run_id &&
+        (!brief || run?.mode !== "normal") && [
+          "Run",
+          html`<div class="row">
+            ${session.can.runs ? html`<a href=${runHref(run_id)}>${runName}</a>` : runName}
+            <span class="muted">in <${Text} value=${approval.environment} /></span>
+            ${run && run.mode !== "normal" && html`<${Status} looks=${MODES} value=${run.mode} />`}
+          </div>`,
+        ],
+      run &&
+        (!brief || untrusted) && [
+          "Taint",
+          html`<div class="row">
+            ${taint.map(label => html`<${Taint} label=${label} />`)}
+            <span class="muted">${untrusted ? "Untrusted content may have steered this call." : UNLABELLED}</span>
+          </div>`,
+        ],
     ]}
   />`;
 }
@@ -121,7 +150,7 @@ function VoteRow({ vote: { by, action, counted, time, justification }, session }
         <strong><${Text} value=${by} /></strong> ${look?.verb ?? action}
       </div>
       <div class="muted small"><${Time} value=${time} />${!counted && " · did not count"}</div>
-      ${justification && session.can.payloads && html`<${Payload} ...${justification}>${quote}<//>`}
+      ${justification && (session.can.payloads || by === session.subject) && html`<${Payload} ...${justification}>${quote}<//>`}
     </div>
   </li>`;
 }
@@ -172,4 +201,35 @@ export function Earlier({ approval: { run_id, seq } }) {
       : html`<p class="arguments-none muted">This is the run's first call.</p>`,
   ];
   return html`<${Card} title="Earlier in this run" flush><${Loaded} resource=${timeline}>${events}<//><//>`;
+}
+
+/** @typedef {import("../policy/budgets.js").Budget} Budget */
+
+/** @type {import("../../components/table.js").Column<Budget>[]} */
+const BUDGET_COLUMNS = [
+  { title: "Budget", cell: ({ id }) => html`<${Text} value=${id} mono />` },
+  { title: "Counts", secondary: true, cell: ({ measure }) => html`<${Text} value=${measure} mono />` },
+  { title: "Window", secondary: true, cell: ({ window }) => html`<${Text} value=${window} />` },
+  { title: "Left", numeric: true, cell: ({ left, limit }) => `${left} of ${limit}` },
+];
+
+/**
+ * What is left of the budgets of the call's agent, run and end user.
+ * @param {{ approval: Detail }} props
+ */
+export function Budgets({ approval: { environment, subject, run_id, end_user } }) {
+  const body = { environment, subject, run: run_id, key: end_user ?? "" };
+  /** @type {import("../../lib/data.js").Resource<{ budgets: Budget[] }>} */
+  const { data } = useData("/api/policy/budgets", {}, { on: ["calls", "policy", "reset"], body });
+  // The end user is not the key of a budget with another expression, so that figure would be wrong.
+  const rows = data?.budgets.filter(({ left, key_expression }) => left && ["", "end_user"].includes(key_expression));
+  if (!rows?.length) return null;
+  return html`<${Card} title="Budgets" hint="Of this agent, run and end user. Not all apply to this tool" flush>
+    <${Table}
+      label="What is left"
+      rows=${rows}
+      rowKey=${(/** @type {Budget} */ { id }) => id}
+      columns=${BUDGET_COLUMNS}
+    />
+  <//>`;
 }

@@ -9,10 +9,10 @@ const URGENT_MS = 5 * 60_000;
 
 /**
  * The console's time in milliseconds, updated every second.
- * @param {string} reported the time in its latest response
+ * @param {string | undefined} reported the time in its latest response
  */
 export function useConsoleTime(reported) {
-  const offset = useMemo(() => Date.parse(reported) - Date.now(), [reported]);
+  const offset = useMemo(() => (reported ? Date.parse(reported) - Date.now() : 0), [reported]);
   return useNow() + offset;
 }
 

@@ -1,6 +1,6 @@
 // The model of the form that modifies a call. A value that the person does not change keeps its recorded text.
 
-import { splitInvisible } from "../../lib/invisible.js";
+import { splitInvisible, usesCrlf } from "../../lib/invisible.js";
 import { isJson, members, stringValue } from "../../lib/json.js";
 
 /**
@@ -83,8 +83,10 @@ function control(original, property) {
     const initial = original === null ? choices[0] : string === null ? original : JSON.stringify(string);
     return { kind: "choice", choices: [...new Set([...choices, initial])], initial };
   }
-  if (type === "string" && !splitInvisible(string ?? "", true).some(part => part.hidden)) {
-    return { kind: "string", choices: [], initial: string ?? "" };
+  // A text control has only LF, so `edited` restores CRLF.
+  const lines = string && usesCrlf(string) ? string.replaceAll("\r", "") : (string ?? "");
+  if (type === "string" && !splitInvisible(lines, true).some(part => part.hidden)) {
+    return { kind: "string", choices: [], initial: lines };
   }
   if (type === "number" || type === "integer") {
     return {
@@ -164,7 +166,8 @@ export function edited(field, edits) {
   const value = draft(field, edits);
   if (value === null) return null;
   if (value === field.initial && field.original !== null) return field.original;
-  return field.kind === "string" ? JSON.stringify(value) : value.trim();
+  if (field.kind !== "string") return value.trim();
+  return JSON.stringify(usesCrlf(stringValue(field.original ?? "") ?? "") ? value.replaceAll("\n", "\r\n") : value);
 }
 
 /**

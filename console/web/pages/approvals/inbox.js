@@ -1,150 +1,88 @@
-// The list of waiting calls. It updates automatically, but never moves a row that a person may be about to click.
+// The lists of waiting and of approved calls.
 
 import { Badge } from "../../components/badge.js";
 import { Agent } from "../../components/call.js";
-import { Empty } from "../../components/states.js";
 import { Text } from "../../components/text.js";
-import { useErasure, useData } from "../../lib/data.js";
 import { count } from "../../lib/format.js";
-import { useHeld } from "../../lib/held.js";
-import { ENDED_ROW_MS } from "../../lib/limits.js";
-import { html, useEffect, useMemo, useRef } from "../../lib/preact.js";
-import { href } from "../../lib/router.js";
-import { TimeLeft, useConsoleTime } from "./expiry.js";
+import { plainText } from "../../lib/invisible.js";
+import { html, useEffect, useRef } from "../../lib/preact.js";
+import { TimeLeft } from "./expiry.js";
 
-/** @typedef {import("../../lib/types.js").Approval} Approval */
-/** @typedef {{ approvals: Approval[], more: boolean, now: string }} Listing */
-/** @typedef {{ approval: Approval, endedAt: number | null }} Row */
+/** @typedef {import("./queue.js").Row} Row */
+/** @typedef {{ open?: string, link: (id: string) => string, now: number }} View */
+/** @typedef {{ ids: Set<string>, toggle: (id: string) => void }} Selection */
 
-const GIST_CHARACTERS = 14;
-
-/**
- * Merges a listing into the rows on screen. While they are held, rows keep their places and new ones go to the end.
- * Otherwise they are sorted by expiry, and those that ended a moment ago are dropped.
- * @param {Row[]} rows
- * @param {Approval[]} approvals
- * @param {{ held: boolean, selected?: string, now: number }} view
- * @returns {Row[]}
- */
-function merge(rows, approvals, { held, selected, now }) {
-  const listed = new Map(approvals.map(approval => [approval.id, approval]));
-  const merged = rows.map(({ approval, endedAt }) => {
-    const current = listed.get(approval.id);
-    listed.delete(approval.id);
-    return current ? { approval: current, endedAt: null } : { approval, endedAt: endedAt ?? now };
-  });
-  merged.push(...[...listed.values()].map(approval => ({ approval, endedAt: null })));
-  if (held) return merged;
-  return merged
-    .filter(({ approval, endedAt }) => endedAt === null || approval.id === selected || now - endedAt < ENDED_ROW_MS)
-    .sort((a, b) => Date.parse(a.approval.expires) - Date.parse(b.approval.expires));
+/** @param {{ gist: import("./queue.js").Gist }} props */
+export function Gist({ gist }) {
+  return html`<span class="gist">
+    ${gist.map(
+      ({ name, value }) =>
+        html`<span
+          ><span class="muted"><${Text} value=${name} /></span> <${Text} value=${value} />${" "}</span
+        >`,
+    )}
+  </span>`;
 }
 
-/**
- * The start of each listed call's arguments, by approval.
- * @param {Approval[]} approvals
- * @param {string} [status]
- */
-function usePreviews(approvals, status) {
-  /** @type {import("../../lib/data.js").Resource<Listing>} */
-  const { data, error, reload } = useData("/api/approvals", { status }, useErasure());
-  const version = approvals.map(approval => `${approval.id} ${approval.agreed}`).join();
-  const read = useRef(version);
+/** @param {{ row: Row, view: View, selection?: Selection }} props */
+function InboxRow({ row: { approval, ended }, view: { open, link, now }, selection }) {
+  const { id, tool, subject, agreed, required, expires, start_by, turn, gist } = approval;
+  const item = useRef(/** @type {HTMLElement | null} */ (null));
+  // Only the list scrolls; `scrollIntoView` would also move the request next to it.
   useEffect(() => {
-    if (read.current !== version) reload();
-    read.current = version;
-  }, [version]);
-  return new Map(error ? [] : data?.approvals.map(approval => [approval.id, approval.preview]));
-}
-
-/**
- * The values in the start of some JSON, shortened. They tell similar calls apart better than the names do.
- * @param {string} start
- */
-function gist(start) {
-  const tokens = [...start.matchAll(/"((?:\\.|[^"\\])*)"?(\s*:)?|[^\s"{}[\],:]+/g)];
-  const values = tokens.filter(token => !token[2]).map(token => [...(token[1] ?? token[0])]);
-  return values.map((value, at) => {
-    const shown = value.length > GIST_CHARACTERS ? [...value.slice(0, GIST_CHARACTERS - 1), "…"] : value;
-    return html`${at > 0 && " · "}<${Text} value=${shown.join("")} />`;
-  });
-}
-
-/** @param {{ row: Row, preview?: string | null, selected: boolean, now: number }} props */
-function InboxRow({ row: { approval, endedAt }, preview, selected, now }) {
-  const { id, tool, subject, agreed, required, expires, start_by } = approval;
-  const ended = endedAt !== null;
-  const values = useMemo(() => gist(preview ?? ""), [preview]);
-  return html`<li>
+    const [row, list] = [item.current, item.current?.closest(".inbox")];
+    if (id !== open || !row || !list) return;
+    const [inner, outer] = [row.getBoundingClientRect(), list.getBoundingClientRect()];
+    list.scrollTop += Math.min(0, inner.top - outer.top - 48) + Math.max(0, inner.bottom - outer.bottom);
+  }, [id === open]);
+  const progress = required > 1 && `${agreed.length} of ${required}`;
+  const badge =
+    turn === "voted"
+      ? html`<${Badge} tone="ok" icon="check">You approved${progress && ` · ${progress}`}<//>`
+      : progress && html`<${Badge} icon="user">${progress}<//>`;
+  const name = [tool, ...gist.map(({ name, value }) => `${name} ${value}`)].map(plainText).join(", ");
+  const checkbox =
+    selection &&
+    !ended &&
+    turn === "mine" &&
+    html`<label class="inbox-check">
+      <input
+        type="checkbox"
+        aria-label="Select ${name}"
+        checked=${selection.ids.has(id)}
+        onChange=${() => selection.toggle(id)}
+      />
+    </label>`;
+  return html`<li ref=${item}>
+    ${checkbox}
     <a
       class=${ended ? "inbox-row ended" : "inbox-row"}
-      href=${href(`/approvals/${id}`)}
-      aria-current=${selected ? "true" : undefined}
+      href=${link(id)}
+      aria-current=${id === open ? "true" : undefined}
     >
       <span class="inbox-tool"><${Text} value=${tool} clip /></span>
-      ${ended ? html`<span class="muted small">No longer waiting</span>` : html`<${TimeLeft} expires=${start_by ?? expires} now=${now} />`}
-      <span><${Agent} subject=${subject} /></span>
-      <span>${!ended && required > 1 && html`<${Badge} icon="user">${agreed.length} of ${required}<//>`}</span>
-      <span class="inbox-preview muted">${!ended && values}</span>
+      ${ended ? html`<span class="time-left muted">No longer waiting</span>` : html`<${TimeLeft} expires=${start_by ?? expires} now=${now} />`}
+      <span class="inbox-agent"><${Agent} subject=${subject} /></span>
+      <span class="inbox-votes">${!ended && badge}</span>
+      <${Gist} gist=${gist} />
     </a>
   </li>`;
 }
 
-/**
- * The approved calls that have not started, whose approval can be withdrawn.
- * @param {{ listing: Listing, selected?: string }} props
- */
-export function Approved({ listing: { approvals, more, now: reported }, selected }) {
-  const now = useConsoleTime(reported);
-  const previews = usePreviews(approvals, "approved");
-  return html`<section class="inbox-approved" aria-label="Approved calls">
-    <div class="inbox-head"><h2>${count(approvals.length)}${more ? "+" : ""} approved, not started</h2></div>
-    <ul>
-      ${approvals.map(
-        approval =>
-          html`<${InboxRow}
-            key=${approval.id}
-            row=${{ approval, endedAt: null }}
-            preview=${previews.get(approval.id)}
-            selected=${approval.id === selected}
-            now=${now}
-          />`,
-      )}
-    </ul>
-  </section>`;
+/** @param {{ rows: Row[], view: View, selection?: Selection }} props */
+export function Rows({ rows, view, selection }) {
+  return html`<ul class=${selection ? "selectable" : ""}>
+    ${rows.map(row => html`<${InboxRow} key=${row.approval.id} row=${row} view=${view} selection=${selection} />`)}
+  </ul>`;
 }
 
-/** @param {{ listing: Listing, selected?: string }} props */
-export function Inbox({ listing, selected }) {
-  const now = useConsoleTime(listing.now);
-  const [held, holder] = useHeld();
-  const previews = usePreviews(listing.approvals);
-  const rows = useRef(/** @type {Row[]} */ ([]));
-  rows.current = merge(rows.current, listing.approvals, { held, selected, now });
-
-  const list = html`<ul>
-    ${rows.current.map(row => {
-      const { id } = row.approval;
-      return html`<${InboxRow}
-        key=${id}
-        row=${row}
-        preview=${previews.get(id)}
-        selected=${id === selected}
-        now=${now}
-      />`;
-    })}
-  </ul>`;
-  const empty = html`<${Empty} icon="check-circle" title="Nothing is waiting">
-    When policy holds a call for approval, it appears here automatically. Decided calls are under
-    <a href=${href("/activity", { verdict: "escalate", last: "7d" })}>Activity</a>.
-  <//>`;
-  const waiting = `${count(listing.approvals.length)}${listing.more ? "+" : ""} waiting`;
-  return html`<div ...${holder}>
-    <div class=${rows.current.length ? "inbox-head" : "sr-only"}>
-      <h2 aria-live="polite">${waiting}</h2>
-      ${rows.current.length > 0 && html`<a class="quiet muted small" href=${href("/activity", { verdict: "escalate", last: "7d" })}>History</a>`}
-    </div>
-    ${rows.current.length ? list : empty}
-    ${listing.more && html`<p class="card-foot">More calls are waiting. They appear as these are decided.</p>`}
-  </div>`;
+/**
+ * The approved calls that have not started, whose approval can be withdrawn.
+ * @param {{ approvals: import("./queue.js").Listed[], more: boolean, view: View }} props
+ */
+export function Approved({ approvals, more, view }) {
+  return html`<section class="inbox-approved" aria-label="Approved calls">
+    <div class="inbox-head"><h2>${count(approvals.length)}${more ? "+" : ""} approved, not started</h2></div>
+    <${Rows} rows=${approvals.map(approval => ({ approval, ended: false, leftAt: null }))} view=${view} />
+  </section>`;
 }

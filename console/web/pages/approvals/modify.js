@@ -1,7 +1,6 @@
 // Modifying a call: a form made from the tool's schema, then the difference, then the vote.
 
 import { Button, Field } from "../../components/controls.js";
-import { Diff } from "../../components/diff.js";
 import { Icon } from "../../components/icon.js";
 import { Notice } from "../../components/states.js";
 import { Text } from "../../components/text.js";
@@ -10,6 +9,7 @@ import { plainText } from "../../lib/invisible.js";
 import { stringValue } from "../../lib/json.js";
 import { html, useLayoutEffect, useMemo, useState } from "../../lib/preact.js";
 import { draft, edited, editedArguments, formFields, problem } from "./form.js";
+import { Changes } from "./review.js";
 import { VoteDialog, useInput, useVote } from "./vote.js";
 
 /** @typedef {import("./form.js").FormField} FormField */
@@ -96,21 +96,6 @@ function Locked({ fields }) {
   </section>`;
 }
 
-/**
- * @param {FormField[]} changed
- * @param {Edits} edits
- */
-function diffLines(changed, edits) {
-  return changed.flatMap(field =>
-    [
-      { kind: "remove", value: field.original },
-      { kind: "add", value: edited(field, edits) },
-    ]
-      .filter(line => line.value !== null)
-      .map(({ kind, value }) => ({ kind, text: `${field.name}: ${value}` })),
-  );
-}
-
 /** @param {import("./vote.js").VoteProps} props */
 export function ModifyDialog(props) {
   const {
@@ -152,7 +137,7 @@ export function ModifyDialog(props) {
       exactly as they are.
       ${agreed.length > 0 && "Earlier votes no longer count, because they were for other arguments."}
     </p>
-    <${Diff} label="Changes" lines=${diffLines(changed, edits)} />
+    <${Changes} before=${text ?? "{}"} after=${editedArguments(fields, edits)} />
     <${Field} label="Note (optional)" hint="Auditors can read it. The agent cannot."><input ...${reasonInput} /><//>`;
   const back = html`<${Button} icon="arrow-left" onClick=${() => (vote.reset(), setStep("edit"))}>Back<//>`;
   return html`<${VoteDialog}

@@ -1,7 +1,6 @@
 // One approval request, and the bar from which a person decides it.
 
 import { Arguments, useArguments } from "../../components/arguments.js";
-import { Badge } from "../../components/badge.js";
 import { Status } from "../../components/call.js";
 import { Button, CopyButton, Copyable } from "../../components/controls.js";
 import { Icon } from "../../components/icon.js";
@@ -10,29 +9,24 @@ import { Payload, Withheld } from "../../components/payload.js";
 import { Loaded, Notice } from "../../components/states.js";
 import { Text } from "../../components/text.js";
 import { Time } from "../../components/time.js";
-import { useErasure, useData } from "../../lib/data.js";
-import { bytes, plural, sentence } from "../../lib/format.js";
+import { useData } from "../../lib/data.js";
+import { bytes, plural } from "../../lib/format.js";
 import { plainText } from "../../lib/invisible.js";
-import { POLL_MS } from "../../lib/limits.js";
 import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from "../../lib/preact.js";
 import { href } from "../../lib/router.js";
-import { Circumstances, Earlier, Question, Votes } from "./context.js";
+import { useShortcuts } from "../../lib/shortcuts.js";
+import { Budgets, Circumstances, Earlier, Question, Traits, Votes } from "./context.js";
 import { standing } from "./ending.js";
 import { TimeLeft, useConsoleTime } from "./expiry.js";
 import { descriptions } from "./form.js";
 import { ModifyDialog } from "./modify.js";
+import { Changes, WITHHELD, useDetail, useReview } from "./review.js";
 import { ApproveDialog, AskDialog, DenyDialog, WithdrawDialog } from "./vote.js";
 
 /** @typedef {import("../../lib/types.js").ApprovalDetail} Detail */
 /** @typedef {import("../../lib/session.js").Session} Session */
 
-/** @type {Record<string, string | undefined>} */
-const WITHHELD = {
-  erased: "The arguments were erased, so this call cannot be approved.",
-  forbidden: "Your role cannot read the arguments.",
-  binary: "The arguments are not text and cannot be shown, so this call cannot be approved here.",
-  closed: "The ledger lists arguments only until a call starts or its request ends.",
-};
+/** @typedef {{ inbox: string, next?: string }} Links */
 
 const CAPTIONS = { original: "As the agent sent them", modified: "As an approver changed them" };
 
@@ -101,27 +95,16 @@ function OtherVersion({ approval, session }) {
   const payload = approval[version];
   if (!approval.modified || !payload) return null;
   /** @param {string} text */
-  const show = text => html`<${Recorded} text=${text} />`;
+  const show = text => {
+    const shown = approval.arguments.text;
+    const [before, after] = version === "original" ? [text, shown] : [shown, text];
+    return html`<div class="stack tight">
+      ${shown && html`<${Changes} before=${before} after=${after} />`}<${Recorded} text=${text} />
+    </div>`;
+  };
   return html`<${Card} title=${version === "original" ? "Original call" : "Changed call"} hint=${CAPTIONS[version]}>
     ${session.can.payloads ? html`<${Payload} ...${payload}>${show}<//>` : html`<${Withheld} payload=${{ state: "forbidden" }} />`}
   <//>`;
-}
-
-/**
- * The engaged kill switch that stops a waiting call, if any.
- * @param {Detail} approval
- */
-function useKillSwitch({ status, tool, subject, on_behalf_of }) {
-  /** @type {import("../../lib/data.js").Resource<{ switches: import("../../lib/types.js").KillSwitch[] }>} */
-  const { data } = useData(
-    status === "pending" ? "/api/kill-switches" : null,
-    {},
-    { on: ["switches"], every: POLL_MS },
-  );
-  const names = { tool: [tool], agent: [subject, ...on_behalf_of] };
-  return data?.switches.find(
-    ({ target, name, engaged }) => engaged && (target === "tenant" || names[target].includes(name)),
-  );
 }
 
 /**
@@ -141,12 +124,18 @@ function PolicyChange({ approval: { environment, requested } }) {
 /**
  * The buttons, or why there are none.
  * @param {{
- *   approval: Detail, obstacle: import("../../lib/preact.js").Children, editable: boolean, next?: string,
+ *   approval: Detail, obstacle: import("../../lib/preact.js").Children, editable: boolean, links: Links,
  *   open: (dialog: keyof typeof DIALOGS) => void
  * }} props `obstacle` is what prevents approving
  */
-function DecisionBar({ approval, obstacle, editable, next, open }) {
-  const onward = html`<a class="button" href=${href(next ? `/approvals/${next}` : "/approvals")}>
+function DecisionBar({ approval, obstacle, editable, links: { inbox, next }, open }) {
+  const votes = approval.status === "pending" && approval.may_vote;
+  useShortcuts({
+    a: votes && !obstacle && (() => open("approve")),
+    m: votes && !obstacle && editable && (() => open("modify")),
+    d: votes && (() => open("deny")),
+  });
+  const onward = html`<a class="button" href=${next ?? inbox}>
     ${next ? "Next request" : "Back to the inbox"}<${Icon} name="arrow-right" />
   </a>`;
   if (approval.status !== "pending") {
@@ -179,46 +168,26 @@ function DecisionBar({ approval, obstacle, editable, next, open }) {
   </div>`;
 }
 
-/** @param {{ detail: Detail, outdated: boolean, session: Session, next?: string, onVote: () => void }} props */
-function Review({ detail, outdated, session, next, onVote }) {
+/** @param {{ detail: Detail, outdated: boolean, session: Session, links: Links, onVote: () => void }} props */
+function Review({ detail, outdated, session, links, onVote }) {
   const now = useConsoleTime(detail.now);
   const expired = detail.status === "pending" && Date.parse(detail.expires) <= now;
   const approval = expired ? { ...detail, status: "expired" } : detail;
   const pending = approval.status === "pending";
   const deadline = pending ? approval.expires : approval.start_by;
-  const present = approval.arguments.state === "present";
-  const view = useArguments(present ? approval.arguments.text : null);
+  // The value may be off screen, and opening it must bring it into view.
+  const focusValue = () =>
+    setTimeout(() =>
+      /** @type {HTMLElement | null} */ (document.querySelector(".request :is(.value.code, .raw)"))?.focus(),
+    );
+  const { view, obstacle, notices, setReviewed } = useReview(approval, outdated, focusValue);
   const [dialog, setDialog] = useState(/** @type {keyof typeof DIALOGS | null} */ (null));
-  // Another approver can change the arguments while this person reads them.
-  const [reviewed, setReviewed] = useState(approval.arguments.text);
-  const changed = pending && present && reviewed !== approval.arguments.text;
-  const killSwitch = useKillSwitch(approval);
   const heading = useRef(/** @type {HTMLElement | null} */ (null));
   useLayoutEffect(() => heading.current?.focus({ preventScroll: true }), []);
   useEffect(() => {
     document.title = `${plainText(approval.tool)} · Approvals · Assent`;
     return () => void (document.title = document.title.replace(/^.* · (?=Approvals · Assent$)/, ""));
   }, [approval.tool]);
-
-  function showEverything() {
-    view.openAll();
-    // The value may be off screen, and opening it must bring it into view.
-    setTimeout(() =>
-      /** @type {HTMLElement | null} */ (document.querySelector(".request :is(.value.code, .raw)"))?.focus(),
-    );
-  }
-
-  function obstacle() {
-    if (!approval.may_approve)
-      return html`<${Text} value=${sentence(approval.why_not ?? "you cannot approve this call")} />`;
-    if (!present) return WITHHELD[approval.arguments.state];
-    if (killSwitch) return "A kill switch stops this call. Approving is possible again when it is released.";
-    if (outdated) return "The request could not be refreshed. Approving is possible again when it is.";
-    if (changed) return "The arguments have changed. Review them to approve.";
-    if (view.whole) return null;
-    return html`An argument is cut short.
-      <button type="button" class="link" onClick=${showEverything}>Show everything</button> to approve.`;
-  }
 
   // A dialog stays open while the request changes under it, so that the person sees why it cannot be sent.
   const ended =
@@ -236,25 +205,10 @@ function Review({ detail, outdated, session, next, onVote }) {
         </div>
         ${deadline && html`<${TimeLeft} expires=${deadline} now=${now} />`}
       </div>
-      <div class="row muted">
-        ${approval.tool_description && html`<${Text} value=${approval.tool_description} block />`}
-        ${approval.tool_category === "irreversible_write" && html`<${Badge}>Irreversible<//>`}
-        ${["high", "critical"].includes(approval.tool_risk_tier ?? "") && html`<${Badge}>Risk: ${approval.tool_risk_tier}<//>`}
-      </div>
+      <${Traits} approval=${approval} />
       <${Circumstances} approval=${approval} session=${session} />
     </div>
-    ${
-      changed &&
-      html`<${Notice}
-        tone="warn"
-        title="The arguments changed while this request was open"
-        actions=${html`<${Button} onClick=${() => setReviewed(approval.arguments.text)}>I have reviewed them<//>`}
-      >
-        An approver modified the call. These are the arguments that would run now.
-      <//>`
-    }
-    ${killSwitch && html`<${Notice} tone="danger" title="A kill switch is engaged on this ${killSwitch.target}">Any vote, even a denial or a question, now makes the request void.<//>`}
-    ${pending && approval.may_vote && html`<${PolicyChange} approval=${approval} />`}
+    ${notices} ${pending && approval.may_vote && html`<${PolicyChange} approval=${approval} />`}
     <${ArgumentsCard} approval=${approval} view=${view} session=${session} />
     <${OtherVersion} approval=${approval} session=${session} />
     ${approval.question && html`<${Question} approval=${approval} />`}
@@ -262,16 +216,17 @@ function Review({ detail, outdated, session, next, onVote }) {
       ${session.index && approval.run_id && html`<${Earlier} approval=${approval} />`}
       <${Votes} approval=${approval} session=${session} />
     </div>
+    ${pending && session.can.payloads && html`<${Budgets} approval=${approval} />`}
     <div class="row spread muted small request-foot">
       <span>${approval.requested && html`Requested <${Time} value=${approval.requested} format="full" />`}</span>
       <${Copyable} value=${approval.id} label="approval id" />
     </div>
-    <${DecisionBar} approval=${approval} obstacle=${obstacle()} editable=${editable} next=${next} open=${setDialog} />
+    <${DecisionBar} approval=${approval} obstacle=${obstacle} editable=${editable} links=${links} open=${setDialog} />
     ${
       Dialog &&
       html`<${Dialog}
         approval=${approval}
-        obstacle=${ended || (approves && obstacle())}
+        obstacle=${ended || (approves && obstacle)}
         onClose=${() => setDialog(null)}
         onVote=${(/** @type {string | undefined} */ sent) => (sent && setReviewed(sent), onVote())}
       />`
@@ -280,19 +235,11 @@ function Review({ detail, outdated, session, next, onVote }) {
 
 /**
  * @param {{
- *   id: string, session: Session, listed?: import("../../lib/types.js").Approval, next?: string, onVote: () => void
+ *   id: string, session: Session, listed?: import("../../lib/types.js").Approval, links: Links, onVote: () => void
  * }} props `listed` is the request's row in the inbox
  */
-export function Request({ id, session, listed, next, onVote }) {
-  /** @type {import("../../lib/data.js").Resource<Detail>} */
-  const detail = useData(
-    `/api/approvals/${encodeURIComponent(id)}`,
-    {},
-    {
-      ...useErasure(["approvals", "policy", "switches"]),
-      when: event => !event?.ids || event.more || event.ids.includes(id),
-    },
-  );
+export function Request({ id, session, listed, links, onVote }) {
+  const detail = useDetail(id);
   // The inbox is polled, so a change also arrives if the console has no index, and so no live events.
   const version = listed && `${listed.status} ${listed.agreed}`;
   const read = useRef(version);
@@ -308,11 +255,11 @@ export function Request({ id, session, listed, next, onVote }) {
       detail=${data}
       outdated=${Boolean(detail.error)}
       session=${session}
-      next=${next}
+      links=${links}
       onVote=${voted}
     />`;
   return html`<article class="stack request" aria-label="Selected request">
-    <a class="back" href=${href("/approvals")}><${Icon} name="arrow-left" />Inbox</a>
+    <a class="back" href=${links.inbox}><${Icon} name="arrow-left" />Inbox</a>
     <${Loaded} resource=${detail}>${review}<//>
   </article>`;
 }

@@ -22,10 +22,20 @@ import { unmet } from "./conditions.js";
  * @property {(sentArguments?: string) => void} onVote called after every attempt, because even a failed one may have counted
  */
 
-/** @typedef {{ action: string, reason?: string, tell_agent?: string, arguments?: string, conditions?: string[] }} Ballot */
+/** @typedef {{ action: string, reason?: string, tell_agent?: string, arguments?: string, conditions?: string[], binding?: string | null }} Ballot */
 
 /** The ledger's limit for a message to the agent. */
 const TELL_AGENT_BYTES_MAX = 1000;
+
+/**
+ * Sends a vote, signed if the policy demands it. `overruled` is set if the policy denied a call that the person agreed to.
+ * @param {string} id
+ * @param {Ballot} ballot
+ */
+export async function sendVote(id, ballot) {
+  const result = await postSigned(`/api/approvals/${id}/vote`, { ...ballot, tenant: currentTenant() });
+  return { ...result, overruled: ballot.action !== "deny" && result.verdict === "deny" };
+}
 
 /**
  * Sends a vote on the call as it is shown. A vote that does not count is reported as an error.
@@ -34,14 +44,12 @@ const TELL_AGENT_BYTES_MAX = 1000;
 export function useVote({ approval, obstacle, onClose, onVote }) {
   return useAction(async (/** @type {Ballot} */ ballot) => {
     if (obstacle) return;
-    const body = { ...ballot, binding: approval.binding, tenant: currentTenant() };
-    const result = await postSigned(`/api/approvals/${approval.id}/vote`, body).catch(
+    const result = await sendVote(approval.id, { ...ballot, binding: approval.binding }).catch(
       error => (onVote(), Promise.reject(error)),
     );
     onVote(result.counted ? ballot.arguments : undefined);
     if (!result.counted) throw new Error(result.message);
-    const overruled = ballot.action !== "deny" && result.verdict === "deny";
-    toast(sentence(result.message), overruled ? "danger" : result.successor ? "info" : "ok");
+    toast(sentence(result.message), result.overruled ? "danger" : result.successor ? "info" : "ok");
     onClose();
   });
 }
@@ -147,26 +155,12 @@ export function WithdrawDialog(props) {
   return html`<${DenyDialog} ...${props} withdraws />`;
 }
 
-/** @param {VoteProps & { withdraws?: boolean }} props */
-export function DenyDialog({ withdraws, ...props }) {
-  const vote = useVote(props);
+/** The fields of a denial, and its ballot while they are valid. */
+export function useDenial() {
   const [reason, reasonInput] = useInput();
   const [message, messageInput] = useInput();
   const tooLong = new TextEncoder().encode(message).length > TELL_AGENT_BYTES_MAX;
-  const send = () => tooLong || vote.run({ action: "deny", reason, tell_agent: message || undefined });
-  return html`<${VoteDialog}
-    ...${props}
-    title=${html`${withdraws ? "Withdraw the approval of" : "Deny"} <${Text} value=${props.approval.tool} />?`}
-    submit=${withdraws ? "Withdraw" : "Deny call"}
-    kind="danger"
-    vote=${vote}
-    onSubmit=${send}
-  >
-    <p>
-      ${withdraws ? "This stops the call unless it has started." : "One denial ends the request."} The same call is
-      refused for the next ten minutes.
-    </p>
-    <${Field} label="Reason" hint="Auditors can read it. The agent cannot."
+  const fields = html`<${Field} label="Reason" hint="Auditors can read it. The agent cannot."
       ><input required pattern=".*\\S.*" ...${reasonInput}
     /><//>
     <${Field}
@@ -175,7 +169,27 @@ export function DenyDialog({ withdraws, ...props }) {
       error=${tooLong && `Shorten it to ${TELL_AGENT_BYTES_MAX} bytes.`}
     >
       <textarea rows="2" ...${messageInput} />
-    <//>
+    <//>`;
+  return { fields, ballot: tooLong ? null : { action: "deny", reason, tell_agent: message || undefined } };
+}
+
+/** @param {VoteProps & { withdraws?: boolean }} props */
+export function DenyDialog({ withdraws, ...props }) {
+  const vote = useVote(props);
+  const { ballot, fields } = useDenial();
+  return html`<${VoteDialog}
+    ...${props}
+    title=${html`${withdraws ? "Withdraw the approval of" : "Deny"} <${Text} value=${props.approval.tool} />?`}
+    submit=${withdraws ? "Withdraw" : "Deny call"}
+    kind="danger"
+    vote=${vote}
+    onSubmit=${() => ballot && vote.run(ballot)}
+  >
+    <p>
+      ${withdraws ? "This stops the call unless it has started." : "One denial ends the request."} The same call is
+      refused for the next ten minutes.
+    </p>
+    ${fields}
   <//>`;
 }
 

@@ -1,10 +1,12 @@
 // One run: its timeline, taint and budgets, and the actions that an incident needs.
 
+import { ActionDialog } from "../../components/action.js";
 import { CallDetail } from "../../components/call-detail.js";
-import { MODES, Status, Taint, isUntrusted, runHref, runPath } from "../../components/call.js";
+import { MODES, Status, Taint, UNLABELLED, isUntrusted, runHref, runPath } from "../../components/call.js";
 import { Meter } from "../../components/chart.js";
-import { Button, Command } from "../../components/controls.js";
+import { Button } from "../../components/controls.js";
 import { IndexState } from "../../components/index-state.js";
+import { EngageDialog } from "../../components/kill-switch.js";
 import { Card, Facts, Page, Stat } from "../../components/layout.js";
 import { ErrorNotice, Failure, Loaded, Notice } from "../../components/states.js";
 import { Text } from "../../components/text.js";
@@ -18,9 +20,6 @@ import { useHeld, useStill } from "../../lib/held.js";
 import { POLL_MS, TIMELINE_ITEMS } from "../../lib/limits.js";
 import { html, useEffect, useState } from "../../lib/preact.js";
 import { href, useQuery } from "../../lib/router.js";
-import { currentTenant } from "../../lib/session.js";
-import { ActionDialog } from "./action.js";
-import { EngageDialog, EngagedSwitches } from "./kill-switch.js";
 
 /** @typedef {import("../../lib/session.js").Session} Session */
 /** @typedef {import("../../lib/types.js").Timeline} History */
@@ -75,7 +74,7 @@ function TaintCard({ id, history, state }) {
         ? html`<ul class="side-list">
             ${labels.map(row)}
           </ul>`
-        : html`<p class="muted">The run has read nothing untrusted.</p>`
+        : html`<p class="muted">${UNLABELLED}</p>`
     }
   <//>`;
 }
@@ -147,16 +146,14 @@ function Events({ id, history: { run, items, earlier, later }, session }) {
     ${later !== null && html`<p class="timeline-more row"><a href=${runHref(id, { after: later })}>Later events</a><a href=${runHref(id)}>Latest</a></p>`}`;
 }
 
-/** @param {{ id: string, mode?: string, history?: History, session: Session, onRelease: () => void }} props */
-function ModeNotice({ id, mode, history, session, onRelease }) {
+/** @param {{ mode?: string, history?: History, session: Session, onRelease: () => void, onLift: () => void }} props */
+function ModeNotice({ mode, history, session, onRelease, onLift }) {
   if (mode === "restricted") {
     const change = history?.items.findLast(item => item.kind === "mode" && !item.shadow);
-    const quoted = /^\w[\w.:@/-]*$/.test(id) ? id : "RUN";
-    return html`<${Notice} tone="warn" icon="lock" title="This run is restricted to reading">
-      <div class="stack tight">
-        <p>${change && modeCause(change)} A tenant admin can lift the restriction:</p>
-        <${Command} text="assent run set-mode ${quoted} normal --tenant ${currentTenant()}" />
-      </div>
+    const lift =
+      session.roles.includes("tenant-admin") && html`<${Button} icon="unlock" onClick=${onLift}>Lift restriction<//>`;
+    return html`<${Notice} tone="warn" icon="lock" title="This run is restricted to reading" actions=${lift}>
+      ${change && modeCause(change)} ${!lift && "A tenant admin can lift the restriction."}
     <//>`;
   }
   if (mode !== "quarantined") return null;
@@ -193,8 +190,7 @@ export function Run({ id, session }) {
     held && Boolean(timeline.data?.earlier),
     timeline.loading ? "" : JSON.stringify(request),
   );
-  const [dialog, setDialog] = useState(/** @type {"release" | "kill" | null} */ (null));
-  const [switchesVersion, setSwitchesVersion] = useState(0);
+  const [dialog, setDialog] = useState(/** @type {"release" | "lift" | "kill" | null} */ (null));
   const exporting = useAction(async () => toast(`Saved ${await download(`${path}/evidence`)}`));
 
   const state = current.data;
@@ -219,9 +215,6 @@ export function Run({ id, session }) {
   ${session.can.kill_switch && agent && html`<${Button} kind="danger" icon="power" onClick=${() => setDialog("kill")}>Kill switch<//>`}`;
   /** @param {History} data */
   const events = data => html`<div ...${holder}><${Events} id=${id} history=${data} session=${session} /></div>`;
-  /** @param {import("./kill-switch.js").Target} target */
-  const affects = ({ target, name }) =>
-    target === "tenant" || (target === "agent" ? name === agent : tools.includes(name));
   const close = () => setDialog(null);
 
   return html`<${Page}
@@ -234,13 +227,12 @@ export function Run({ id, session }) {
     <${IndexState} />
     <${ErrorNotice} error=${exporting.error} />
     <${ModeNotice}
-      id=${id}
       mode=${mode}
       history=${history}
       session=${session}
       onRelease=${() => setDialog("release")}
+      onLift=${() => setDialog("lift")}
     />
-    <${EngagedSwitches} key=${switchesVersion} session=${session} only=${affects} />
     ${history && html`<${Figures} history=${history} />`}
     <div class="split">
       <${Card} title="Timeline" flush><${Loaded} resource=${{ ...timeline, data: history }}>${events}<//><//>
@@ -254,7 +246,20 @@ export function Run({ id, session }) {
       }
     </div>
     <${CallDetail} session=${session} />
-    ${dialog === "kill" && html`<${EngageDialog} agent=${agent} tools=${tools.slice(0, TOOLS_OFFERED)} onDone=${() => setSwitchesVersion(switchesVersion + 1)} onClose=${close} />`}
+    ${dialog === "kill" && html`<${EngageDialog} agent=${agent} tools=${tools.slice(0, TOOLS_OFFERED)} onClose=${close} />`}
+    ${
+      dialog === "lift" &&
+      html`<${ActionDialog}
+        title="Lift the restriction?"
+        submit="Lift"
+        path="${path}/unrestrict"
+        done="Restriction lifted"
+        onDone=${current.reload}
+        onClose=${close}
+      >
+        <p>The run can again make every call that the policy allows. It keeps its taint.</p>
+      <//>`
+    }
     ${
       dialog === "release" &&
       html`<${ActionDialog}

@@ -1,13 +1,13 @@
 // The confirmation of an administrative action, whose reason the ledger records.
 
-import { Button, Field } from "../../components/controls.js";
-import { Dialog } from "../../components/dialog.js";
-import { ErrorNotice } from "../../components/states.js";
-import { toast } from "../../components/toast.js";
-import { post } from "../../lib/api.js";
-import { useAction } from "../../lib/data.js";
-import { html, useRef } from "../../lib/preact.js";
-import { currentTenant } from "../../lib/session.js";
+import { Button, Field } from "./controls.js";
+import { Dialog } from "./dialog.js";
+import { ErrorNotice } from "./states.js";
+import { toast } from "./toast.js";
+import { post } from "../lib/api.js";
+import { useAction } from "../lib/data.js";
+import { html, useRef } from "../lib/preact.js";
+import { currentTenant } from "../lib/session.js";
 
 /**
  * @param {object} props
@@ -19,7 +19,7 @@ import { currentTenant } from "../../lib/session.js";
  * @param {string} props.done the confirmation
  * @param {() => void} props.onDone called after every attempt, because even a failed one may have taken effect
  * @param {() => void} props.onClose
- * @param {import("../../lib/preact.js").Children} props.children
+ * @param {import("../lib/preact.js").Children} props.children
  */
 export function ActionDialog({ title, submit, kind = "primary", path, body, done, onDone, onClose, children }) {
   const reason = useRef(/** @type {HTMLInputElement | null} */ (null));
