@@ -88,4 +88,4 @@ def test_a_visitor_takes_the_whole_tour(visits: Visits, demo: Console) -> None:
     page.get_by_role("button", name=re.compile("^Approver")).click()
     expect(page.get_by_role("navigation").get_by_role("link", name="Cluster")).to_have_count(0)
     go(page, "Approvals")
-    expect(page.get_by_text("payouts.send").first).to_be_visible()
+    expect(page.locator(".inbox-row", has_text="payouts.send").first).to_be_visible()
