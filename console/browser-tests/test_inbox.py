@@ -77,12 +77,8 @@ def test_two_approvers_clear_forty_requests_by_keyboard_across_a_restart(
         expect(ben.get_by_role("dialog")).to_have_count(0)
 
         console.restart()
-        for page, token in zip((ada, ben), tokens, strict=True):
+        for page in (ada, ben):
             page.reload()
-            expect(page.locator("input[type=password], .inbox-head").first).to_be_visible()
-            if page.locator("input[type=password]").count():
-                tab_to(page, page.locator("input[type=password]"))
-                page.keyboard.type(f"{token.read_text().strip()}\n")
         expect_waiting(ada, 20)
         expect_waiting(ben, 30)
         for page, text, count in ((ben, "large", 10), (ada, "storm", 16)):

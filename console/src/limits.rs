@@ -37,8 +37,6 @@ pub const UNCONFIRMED_MAX: Duration = Duration::from_secs(10);
 pub(crate) const RENEWAL_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Longest wait for another replica's renewal of the same sign-in.
 pub(crate) const RENEWAL_WAIT: Duration = Duration::from_secs(40);
-/// How far the console's clock may be ahead of the ledger's when it searches for a revocation.
-pub(crate) const CLOCK_SKEW_MICROS: u64 = 600 * 1_000_000;
 /// How long a one-time link is valid.
 pub const LINK_LIFETIME: Duration = Duration::from_secs(600);
 

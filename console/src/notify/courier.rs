@@ -63,6 +63,8 @@ impl Outbox for Courier<'_> {
         let lock = match notifier.claims.claim(&name, &notice.id).await {
             Claim::Own(lock) => lock,
             Claim::Busy => {
+                // A stalled replica must not hold up the messages behind this one.
+                notifier.outbox.with(move |queue| queue.postpone(&name, &notice, now())).await?;
                 sleep(POLL_INTERVAL).await;
                 return Ok(Attempt::Continue);
             }

@@ -25,7 +25,9 @@ pub(super) fn body(format: Format, notice: &Notice, console: &str) -> Value {
 /// The mail for a notice. Its headers contain no text from an agent, and its body is plain text.
 pub(super) fn mail(Mail { from, to, .. }: &Mail, endpoint: &str, notice: &Notice, console: &str) -> String {
     // Mail programs make links of addresses in plain text, so the console's comes first and the others are broken.
-    let inert = |value: &str| value.replace(char::is_control, " ").replace("://", ":\u{200b}//");
+    let inert = |value: &str| {
+        value.replace(char::is_control, " ").replace("://", ":\u{200b}//").replace("www.", "www\u{200b}.")
+    };
     let facts: String = notice.facts().iter().map(|(label, value)| format!("{label}: {}\r\n", inert(value))).collect();
     let text = STANDARD.encode(format!(
         "{}.\r\n\r\n{LINK_TEXT}:\r\n{console}{}\r\n\r\n{facts}",

@@ -82,6 +82,14 @@ impl Session {
         slot.write(extension, self.expires, value).await.map_err(ApiError::session_storage)
     }
 
+    /// Removes what was stored after a sign-out.
+    pub(super) async fn forget_if_ended(&self) -> Result<(), ApiError> {
+        match &self.slot {
+            Some(slot) if !slot.exists().await.map_err(ApiError::session_storage)? => self.end().await,
+            _ => Ok(()),
+        }
+    }
+
     /// Notices a sign-out on another replica.
     async fn check_stored(&self) -> Result<(), ApiError> {
         if let Some(slot) = &self.slot

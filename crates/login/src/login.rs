@@ -1,6 +1,7 @@
 //! A person's ledger credential, and its renewal with the provider's refresh token.
 
 use assent_ledger::hash::sha256;
+use assent_ledger::ids::Time;
 use assent_sdk::{Client, Deadline, v1};
 use serde::{Deserialize, Serialize};
 
@@ -58,6 +59,13 @@ impl Login {
     /// Whether a renewal should be tried now: from half of the credential's lifetime on.
     pub fn is_due(&self) -> bool {
         self.can_renew() && (self.is_expired() || self.credential.renew_micros <= assent_time::now().0)
+    }
+
+    /// The present on the ledger's clock, which the credential's expiry reveals while it is valid.
+    pub fn ledger_time(&self) -> Time {
+        let now = assent_time::now();
+        let left = self.credential.expires_micros.saturating_sub(now.0);
+        Time::parse(self.credential.expires.as_bytes()).map_or(now, |expires| Time(expires.0.saturating_sub(left)))
     }
 
     /// Replaces the credential. After a failure the old one stays, but the refresh token may have changed.
