@@ -46,7 +46,7 @@ pub async fn plan<'a>(ledger: Ledger<'a>, declared: &'a Declaration, prunes: boo
     // credential has ended, nothing else can be applied.
     let caller = match ledger.client.whoami(ledger.deadline()).await {
         // An older node lacks the method.
-        Err(ClientError::Refused { code, .. }) if code == "GRPC_UNIMPLEMENTED" => None,
+        Err(ClientError::Refused { code, .. }) if code.ends_with("UNIMPLEMENTED") => None,
         caller => Some(caller?),
     };
     for change in &mut plan.changes {
