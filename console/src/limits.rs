@@ -55,6 +55,8 @@ pub const TENANTS_MAX: usize = 10_000;
 pub const INBOX_MAX: usize = 500;
 /// Most pages of approvals that are read to fill the inbox.
 pub const INBOX_PAGES_MAX: usize = 20;
+/// Concurrent reads of the policy for one listing of the inbox.
+pub const INBOX_READS_MAX: usize = 8;
 /// Characters of a call's arguments in the inbox.
 pub const PREVIEW_CHARS: usize = 200;
 /// Arguments of a call that a list shows.

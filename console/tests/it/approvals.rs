@@ -143,6 +143,7 @@ async fn an_approved_call_is_listed_and_can_be_withdrawn_until_it_starts() {
     for name in ["owner", "auditor"] {
         assert_eq!(show(&world.sign_in(name).await, &id).await["may_withdraw"], false, "{name}");
     }
+    assert_eq!(vote(&bea, &id, json!({"action": "deny", "reason": "in bulk", "if_waiting": true})).await.status, 409);
     let withdrawn = vote(&bea, &id, json!({"action": "deny", "reason": "wrong account"})).await.json;
     assert!(withdrawn["message"].as_str().unwrap().starts_with("Withdrawn."), "{withdrawn}");
     assert_eq!(world.call("r", "pay", r#"{"amount":1}"#).await.verdict(), v1::Verdict::Deny);

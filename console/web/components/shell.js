@@ -156,6 +156,6 @@ export function Shell({ session }) {
         <${Account} session=${session} />
       </div>
     </header>
-    <main id="main"><${EngagedSwitches} session=${session} />${content()}</main>
+    <main id="main"><${EngagedSwitches} key=${currentTenant()} session=${session} />${content()}</main>
   </div>`;
 }

@@ -37,12 +37,13 @@ const ACTION_UNKNOWN =
  * @param {AbortSignal} [signal]
  */
 async function send(method, url, body, signal) {
-  const reads = method === "GET";
+  // Only reads can be aborted.
+  const [hasBody, reads] = [method !== "GET", method === "GET" || Boolean(signal)];
   const key = sessionKey.value;
-  const headers = { "X-Assent-Console": key, ...(!reads && { "Content-Type": "application/json" }) };
+  const headers = { "X-Assent-Console": key, ...(hasBody && { "Content-Type": "application/json" }) };
   let response;
   try {
-    const text = reads ? undefined : JSON.stringify(body ?? {});
+    const text = hasBody ? JSON.stringify(body ?? {}) : undefined;
     response = await fetch(withBase(url), { method, headers, signal, body: text });
   } catch {
     throw new ApiError(0, "unreachable", reads ? READ_FAILED : ACTION_UNKNOWN);
@@ -78,10 +79,11 @@ export function apiUrl(path, query = {}) {
  * @param {string} path
  * @param {Query} [query]
  * @param {AbortSignal} [signal]
+ * @param {unknown} [body] conditions that must stay out of the address, which makes the read a POST
  */
-export async function get(path, query, signal) {
+export async function get(path, query, signal, body) {
   const limit = AbortSignal.any([AbortSignal.timeout(READ_TIMEOUT_MS), ...(signal ? [signal] : [])]);
-  return json(await send("GET", apiUrl(path, query), undefined, limit), READ_FAILED);
+  return json(await send(body ? "POST" : "GET", apiUrl(path, query), body, limit), READ_FAILED);
 }
 
 /**

@@ -1,6 +1,6 @@
 // Hooks that load data and run actions.
 
-import { ApiError, apiUrl, get, post } from "./api.js";
+import { ApiError, apiUrl, get } from "./api.js";
 import { RECONNECTED, connection, listen } from "./events.js";
 import { POLL_MS, RELOAD_GAP_MS, RETRY_MS } from "./limits.js";
 import { useEffect, useRef, useState } from "./preact.js";
@@ -61,7 +61,7 @@ export function useData(path, query = {}, { every, on = [], when, keep = false, 
       [inFlight, outdated, dueAt] = [true, false, Infinity];
       const startedAt = performance.now();
       const target = /** @type {string} */ (path);
-      const result = await (body ? post(target, body, query) : get(target, query, abort.signal)).then(
+      const result = await get(target, query, abort.signal, body).then(
         data => ({ data, error: undefined }),
         (/** @type {Error} */ error) => ({ data: undefined, error }),
       );

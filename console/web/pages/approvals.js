@@ -104,6 +104,11 @@ function Requests({ session, id }) {
     { value: "all", label: "All", count: all.length },
   ];
   const more = listing.data?.more;
+  function exported() {
+    if (more)
+      throw new Error("More calls are waiting than the inbox lists. Search for some of them, then export those.");
+    return shown;
+  }
   const inbox = () =>
     html`<div ...${holder}>
       <${InboxHead}
@@ -126,7 +131,7 @@ function Requests({ session, id }) {
   const actions = html`${session.index && html`<a class="button" href=${href("/approvals/history")}><${Icon} name="clock" />History</a>`}
     <div class="row desktop-actions">
       ${!["agent", "monitor", "reporter"].includes(session.role) && html`<a class="button" href=${href("/approvals/keys")}><${Icon} name="key" />Signing keys</a>`}
-      <${ExportButton} name="requests" columns=${EXPORTED} rows=${() => shown} />
+      <${ExportButton} name="requests" columns=${EXPORTED} rows=${exported} />
       <${ShortcutsButton} /><${NotifyButton} />
     </div>`;
   const listed = [listing.polled, granted.polled].flatMap(each => each?.approvals ?? []).find(each => each.id === id);
@@ -140,7 +145,7 @@ function Requests({ session, id }) {
         </section>
         ${id && html`<${Request} key=${id} id=${id} session=${session} listed=${listed} links=${{ inbox: link(), next: next && link(next) }} onVote=${reload} />`}
       </div>
-      ${bulk && html`<${bulk.action === "deny" ? BulkDeny : BulkApprove} chosen=${bulk.chosen} waiting=${waiting} session=${session} onVote=${reload} onClose=${() => setBulk(null)} />`}
+      ${bulk && html`<${bulk.action === "deny" ? BulkDeny : BulkApprove} chosen=${bulk.chosen} waiting=${waiting} session=${session} onVote=${() => (selection.clear(), reload())} onClose=${() => setBulk(null)} />`}
     <//>
   </div>`;
 }

@@ -1,11 +1,11 @@
 //! The list of a tenant's approval requests, and which of them the person can answer.
 
 use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
 
 use assent_calls::TextSearch;
 use assent_sdk::{Client, v1};
 use axum::extract::State;
+use futures::{StreamExt, TryStreamExt, stream};
 use serde::{Deserialize, Serialize};
 
 use super::gist::{self, Excerpt};
@@ -15,7 +15,7 @@ use super::{VOTERS, text_search};
 use crate::api::error::ApiError;
 use crate::api::extract::{ApiResult, Json, Query};
 use crate::app::{App, deadline};
-use crate::limits::{INBOX_MAX, INBOX_PAGES_MAX, LIST_PAGE};
+use crate::limits::{INBOX_MAX, INBOX_PAGES_MAX, INBOX_READS_MAX, LIST_PAGE};
 use crate::session::Person;
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize)]
@@ -121,12 +121,14 @@ async fn read(client: &Client, tenant: &str, wanted: Status) -> Result<(Vec<Requ
 
 async fn assign_turns(person: &Person, voter: &Person, tenant: &str, requests: &mut [Request]) -> Result<(), ApiError> {
     // The voter's roles and the agent's owners are the same for all requests of one caller in one environment.
-    let mut policies = BTreeMap::new();
+    let caller = |info: &v1::ApprovalInfo| (info.environment.clone(), info.subject.clone(), info.on_behalf_of.clone());
+    let samples: BTreeMap<_, _> = requests.iter().map(|(info, _)| (caller(info), info.approval_id.clone())).collect();
+    let read =
+        |(caller, id): (_, String)| async move { Ok::<_, ApiError>((caller, policy::read(voter, tenant, &id).await?)) };
+    let policies: BTreeMap<_, _> =
+        stream::iter(samples).map(read).buffer_unordered(INBOX_READS_MAX).try_collect().await?;
     for (info, turn) in requests {
-        let policy = match policies.entry((info.environment.clone(), info.subject.clone(), info.on_behalf_of.clone())) {
-            Entry::Occupied(known) => known.into_mut(),
-            Entry::Vacant(place) => place.insert(policy::read(voter, tenant, &info.approval_id).await?),
-        };
+        let Some(policy) = policies.get(&caller(info)) else { continue };
         *turn = Turn::of(voter, info, policy);
         if policy::is_outsider(person, info, policy) {
             policy::withhold(info);

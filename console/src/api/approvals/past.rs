@@ -28,6 +28,8 @@ pub struct Wanted {
     mine: bool,
     /// Text in the arguments.
     text: String,
+    /// Whether the rows need no arguments. The ledger records every read of a payload.
+    without_arguments: bool,
 }
 
 /// A call with the arguments that ran or would have run, unless they are erased or the person may not read them.
@@ -37,6 +39,7 @@ pub async fn list(mut search: Search, Json(wanted): Json<Wanted>) -> ApiResult<V
     let tenant = search.person.tenant_for(search.text("tenant").as_deref())?;
     search.scope = Scope::Tenant(tenant.clone());
     let (text, reads) = (text_search(&wanted.text)?, matches!(search.person.role, Role::TenantAdmin | Role::Auditor));
+    let reads = reads && (text.is_some() || !wanted.without_arguments);
     if text.is_some() {
         search.person.require(&[Role::TenantAdmin, Role::Auditor])?;
     }

@@ -48,6 +48,9 @@ pub struct Ballot {
     arguments: Option<String>,
     conditions: Option<Vec<String>>,
     assertion: Option<Assertion>,
+    /// Refuses a denial that would withdraw a granted approval.
+    #[serde(default)]
+    if_waiting: bool,
 }
 
 pub async fn cast(
@@ -60,9 +63,12 @@ pub async fn cast(
     let voter = person.acting_as(&VOTERS)?;
     let tenant = voter.tenant_for(ballot.tenant.as_deref().or(query.tenant.as_deref()))?;
     let (action, shown, assertion) = (ballot.action, ballot.binding.clone(), ballot.assertion.take());
-    let request = to_request(&id, ballot)?;
+    let (if_waiting, request) = (ballot.if_waiting, to_request(&id, ballot)?);
     let _lock = lock(&id).await;
     let info = lookup::approval(&voter.client, &tenant, &id).await?;
+    if info.status != PENDING && (if_waiting || matches!(action, Action::Approve | Action::Modify)) {
+        return Err(ApiError::new(StatusCode::CONFLICT, "ended", "this request has ended; your vote was not recorded"));
+    }
     let mut terms = None;
     if matches!(action, Action::Approve | Action::Modify) {
         check_shown(&info, shown.as_deref())?;
@@ -147,9 +153,6 @@ fn to_request(id: &str, ballot: Ballot) -> Result<v1::ResolveApprovalRequest, Ap
 /// Fails unless the voter can read the whole call, and it is the one that the page showed.
 fn check_shown(info: &v1::ApprovalInfo, shown: Option<&str>) -> Result<(), ApiError> {
     let refuse = |code, message: &str| Err(ApiError::new(StatusCode::CONFLICT, code, message));
-    if info.status != PENDING {
-        return refuse("ended", "this request has ended; your vote was not recorded");
-    }
     if info.inputs.is_empty() {
         return refuse("unreadable", "the arguments were erased, so this call cannot be approved");
     }

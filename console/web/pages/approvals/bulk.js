@@ -14,7 +14,7 @@ import { html, useLayoutEffect, useRef, useState } from "../../lib/preact.js";
 import { unmet } from "./conditions.js";
 import { Circumstances, Question, Traits } from "./context.js";
 import { Gist } from "./inbox.js";
-import { useDetail, useReview } from "./review.js";
+import { PolicyChange, useDetail, useReview } from "./review.js";
 import { VoteDialog, sendVote, useDenial } from "./vote.js";
 
 /** @typedef {import("./queue.js").Listed} Listed */
@@ -60,7 +60,7 @@ const Outcome = ({ result }) => html`<${Notice} tone=${result.tone}><${Text} val
 export function BulkDeny(props) {
   const votes = useVotes(props, "denied");
   const { ballot, fields } = useDenial();
-  // A denial of a call that was approved meanwhile would withdraw that approval.
+  // A denial of a call that was approved meanwhile would withdraw that approval, so the console checks again too.
   const waiting = new Map(props.waiting.map(approval => [approval.id, approval]));
   const left = props.chosen.filter(({ id }) => waiting.has(id) && !votes.results.has(id));
   return html`<${VoteDialog}
@@ -70,7 +70,7 @@ export function BulkDeny(props) {
     kind="danger"
     vote=${votes}
     obstacle=${!left.length && "None of these requests is waiting any more."}
-    onSubmit=${() => ballot && votes.run(left.map(({ id }) => [id, ballot]))}
+    onSubmit=${() => ballot && votes.run(left.map(({ id }) => [id, { ...ballot, if_waiting: true }]))}
     onClose=${props.onClose}
   >
     <p>Each call gets the same reason, and is refused for the next ten minutes.</p>
@@ -95,10 +95,12 @@ export function BulkDeny(props) {
  * @property {(binding: string | null) => void} onReady receives the call's binding while it can be approved as shown
  */
 
-/** @param {CallProps & { approval: Detail, outdated: boolean }} props */
-function Call({ approval, outdated, session, onReady }) {
+/** @param {CallProps & { approval: Detail, outdated: boolean, late: boolean }} props `late` if it failed to load at first */
+function Call({ approval, outdated, late, session, onReady }) {
   const review = useReview(approval, outdated);
-  const [included, setIncluded] = useState(true);
+  const [included, setIncluded] = useState(!late);
+  // A call that was left out must not rejoin after the person has scrolled past it.
+  useLayoutEffect(() => void (review.interrupted && setIncluded(false)), [review.interrupted]);
   const violates = unmet(approval.conditions, approval.arguments.text ?? "").length > 0;
   const obstacle = review.obstacle || (violates && "The call does not meet another approver's conditions.");
   const binding = included && !obstacle ? approval.binding : null;
@@ -106,7 +108,7 @@ function Call({ approval, outdated, session, onReady }) {
   const others = approval.required - approval.agreed.length - 1;
   return html`<${Traits} approval=${approval} />
     <${Circumstances} approval=${approval} session=${session} brief />
-    ${review.notices}
+    ${review.notices}<${PolicyChange} approval=${approval} />
     ${approval.arguments.state === "present" && html`<div class="boxed"><${Arguments} view=${review.view} /></div>`}
     ${approval.question && html`<${Question} approval=${approval} />`}
     ${
@@ -126,9 +128,12 @@ function Call({ approval, outdated, session, onReady }) {
 function LoadedCall({ id, ...props }) {
   const detail = useDetail(id);
   const failed = !detail.data && Boolean(detail.error);
+  const late = useRef(false);
+  late.current ||= failed;
   useLayoutEffect(() => void (failed && props.onReady(null)), [failed]);
   /** @param {Detail} data */
-  const call = data => html`<${Call} approval=${data} outdated=${Boolean(detail.error)} ...${props} />`;
+  const call = data =>
+    html`<${Call} approval=${data} outdated=${Boolean(detail.error)} late=${late.current} ...${props} />`;
   return html`<${Loaded} resource=${detail}>${call}<//>`;
 }
 

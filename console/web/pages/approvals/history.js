@@ -88,7 +88,9 @@ export function History({ session }) {
   };
   async function exported() {
     /** @type {Past[]} */
-    const rows = await allPages("calls", part => post(PATH, body, { ...filters, ...part }));
+    const rows = await allPages("calls", part =>
+      post(PATH, { ...body, without_arguments: true }, { ...filters, ...part }),
+    );
     return rows.map(({ call, votes }) => ({ ...call, votes: votes.map(voteText) }));
   }
 

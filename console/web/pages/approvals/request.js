@@ -9,7 +9,6 @@ import { Payload, Withheld } from "../../components/payload.js";
 import { Loaded, Notice } from "../../components/states.js";
 import { Text } from "../../components/text.js";
 import { Time } from "../../components/time.js";
-import { useData } from "../../lib/data.js";
 import { bytes, plural } from "../../lib/format.js";
 import { plainText } from "../../lib/invisible.js";
 import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from "../../lib/preact.js";
@@ -20,7 +19,7 @@ import { standing } from "./ending.js";
 import { TimeLeft, useConsoleTime } from "./expiry.js";
 import { descriptions } from "./form.js";
 import { ModifyDialog } from "./modify.js";
-import { Changes, WITHHELD, useDetail, useReview } from "./review.js";
+import { PolicyChange, Changes, WITHHELD, useDetail, useReview } from "./review.js";
 import { ApproveDialog, AskDialog, DenyDialog, WithdrawDialog } from "./vote.js";
 
 /** @typedef {import("../../lib/types.js").ApprovalDetail} Detail */
@@ -104,20 +103,6 @@ function OtherVersion({ approval, session }) {
   };
   return html`<${Card} title=${version === "original" ? "Original call" : "Changed call"} hint=${CAPTIONS[version]}>
     ${session.can.payloads ? html`<${Payload} ...${payload}>${show}<//>` : html`<${Withheld} payload=${{ state: "forbidden" }} />`}
-  <//>`;
-}
-
-/**
- * Warns that the request may belong to a policy that no longer holds.
- * @param {{ approval: Detail }} props
- */
-function PolicyChange({ approval: { environment, requested } }) {
-  const { data } = useData("/api/policy", { environment }, { on: ["policy"] });
-  const activated = data?.active?.change?.time;
-  if (!requested || !activated || Date.parse(activated) <= Date.parse(requested)) return null;
-  return html`<${Notice} tone="warn" title="A policy was activated after this request">
-    Your approval counts if that policy asks for the same approval. Otherwise the policy decides the call again, and may
-    deny it or open a new request.
   <//>`;
 }
 

@@ -97,5 +97,19 @@ export function useReview(approval, outdated, onShowAll) {
     <//>`
   }
   ${killSwitch && html`<${Notice} tone="danger" title="A kill switch is engaged on this ${killSwitch.target}">Any vote, even a denial or a question, now makes the request void.<//>`}`;
-  return { view, obstacle: obstacle(), notices, setReviewed };
+  return { view, obstacle: obstacle(), notices, setReviewed, interrupted: outdated || Boolean(killSwitch) };
+}
+
+/**
+ * Warns that the request may belong to a policy that no longer holds.
+ * @param {{ approval: Detail }} props
+ */
+export function PolicyChange({ approval: { environment, requested } }) {
+  const { data } = useData("/api/policy", { environment }, { on: ["policy"] });
+  const activated = data?.active?.change?.time;
+  if (!requested || !activated || Date.parse(activated) <= Date.parse(requested)) return null;
+  return html`<${Notice} tone="warn" title="A policy was activated after this request">
+    Your approval counts if that policy asks for the same approval. Otherwise the policy decides the call again, and may
+    deny it or open a new request.
+  <//>`;
 }

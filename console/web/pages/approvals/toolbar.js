@@ -88,6 +88,7 @@ export function useSelection(candidates) {
     candidates,
     /** @param {string} id */
     toggle: id => select(ids.has(id) ? [...ids].filter(other => other !== id) : [...ids, id]),
+    clear: () => select([]),
     toggleAll: () => select(ids.size ? [] : candidates.map(({ id }) => id)),
   };
 }

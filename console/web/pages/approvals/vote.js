@@ -22,7 +22,7 @@ import { unmet } from "./conditions.js";
  * @property {(sentArguments?: string) => void} onVote called after every attempt, because even a failed one may have counted
  */
 
-/** @typedef {{ action: string, reason?: string, tell_agent?: string, arguments?: string, conditions?: string[], binding?: string | null }} Ballot */
+/** @typedef {{ action: string, reason?: string, tell_agent?: string, arguments?: string, conditions?: string[], binding?: string | null, if_waiting?: boolean }} Ballot */
 
 /** The ledger's limit for a message to the agent. */
 const TELL_AGENT_BYTES_MAX = 1000;
