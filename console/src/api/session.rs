@@ -19,7 +19,7 @@ use super::extract::Json;
 use crate::app::App;
 use crate::limits::{LIST_PAGE, RECHECK_TIMEOUT, SIGN_IN_BYTES_MAX, TENANTS_MAX};
 use crate::session::renewal::Renewal;
-use crate::session::{Credential, Person, Role, Token, UnconfirmedPerson, cookie, session_of};
+use crate::session::{Credential, Person, Role, Token, UnconfirmedPerson, cookie, end_session_of};
 use crate::site::WebOrigin;
 
 pub fn routes() -> Router<App> {
@@ -94,9 +94,7 @@ pub(super) async fn open(
     credentials: Vec<Credential>,
     renewal: Option<Renewal>,
 ) -> Result<(String, Value), ApiError> {
-    if let Some(previous) = session_of(parts, app).await? {
-        app.sessions().end(&previous).await?;
-    }
+    end_session_of(parts, app).await?;
     let grant = app.sessions().begin(credentials, renewal).await?;
     let person = Person::of(&grant.session)?;
     tracing::info!(credential = ?person.name, tenant = person.tenant.as_deref().unwrap_or("-"), "signed in");
@@ -105,9 +103,7 @@ pub(super) async fn open(
 }
 
 async fn sign_out(State(app): State<App>, parts: Parts) -> Result<Response, ApiError> {
-    if let Some(session) = session_of(&parts, &app).await? {
-        app.sessions().end(&session).await?;
-    }
+    end_session_of(&parts, &app).await?;
     Ok(([(SET_COOKIE, cookie::set(web_origin(&parts)?, app.site().base(), "", Duration::ZERO))], Json(json!({})))
         .into_response())
 }

@@ -15,7 +15,7 @@ pub(crate) mod vault;
 
 pub use credential::Role;
 pub(crate) use credential::{Credential, Token};
-pub(crate) use person::session_of;
+pub(crate) use person::end_session_of;
 pub use person::{Person, UnconfirmedPerson};
 
 /// The header with the session's key. Before sign-in, any value shows that a script of the console's own page sent the request.

@@ -101,19 +101,31 @@ impl Person {
 }
 
 /// The session of a request, if it has an open one.
-pub(crate) async fn session_of(parts: &Parts, app: &App) -> Result<Option<Arc<Session>>, ApiError> {
-    let in_header = parts.headers.get(KEY_HEADER).and_then(|value| value.to_str().ok());
-    // Event streams and downloads cannot set a header.
-    let in_query = || parts.uri.query()?.split('&').find_map(|pair| pair.strip_prefix("key="));
-    let key = in_header.or_else(|| in_query().filter(|_| parts.method.is_safe()));
-    let (Some(key), Some(origin)) = (key, parts.extensions.get::<WebOrigin>()) else { return Ok(None) };
-    let cookies: Vec<&str> = cookie::values(origin, app.site().base(), &parts.headers).take(COOKIES_MAX).collect();
-    for cookie in cookies {
+async fn session_of(parts: &Parts, app: &App) -> Result<Option<Arc<Session>>, ApiError> {
+    for (cookie, key) in secrets(parts, app) {
         if let Some(session) = app.sessions().find(cookie, key).await? {
             return Ok(Some(session));
         }
     }
     Ok(None)
+}
+
+/// Ends the request's session, even one that an outage keeps from being restored.
+pub(crate) async fn end_session_of(parts: &Parts, app: &App) -> Result<(), ApiError> {
+    for (cookie, key) in secrets(parts, app) {
+        app.sessions().end(cookie, key).await?;
+    }
+    Ok(())
+}
+
+/// Each session cookie of a request, with its key.
+fn secrets<'a>(parts: &'a Parts, app: &'a App) -> Vec<(&'a str, &'a str)> {
+    let in_header = parts.headers.get(KEY_HEADER).and_then(|value| value.to_str().ok());
+    // Event streams and downloads cannot set a header.
+    let in_query = || parts.uri.query()?.split('&').find_map(|pair| pair.strip_prefix("key="));
+    let key = in_header.or_else(|| in_query().filter(|_| parts.method.is_safe()));
+    let (Some(key), Some(origin)) = (key, parts.extensions.get::<WebOrigin>()) else { return Vec::new() };
+    cookie::values(origin, app.site().base(), &parts.headers).take(COOKIES_MAX).map(|cookie| (cookie, key)).collect()
 }
 
 impl FromRequestParts<App> for Person {

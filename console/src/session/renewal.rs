@@ -29,15 +29,15 @@ pub struct Renewal {
     attempts: u64,
     /// Whether the last failure was one that a retry cannot overcome.
     is_refused: bool,
-    /// The hash and issue time of a credential that expired before it was replaced, and may have been ended meanwhile.
-    unchecked: Option<(String, Time)>,
+    /// The hash and issue time of each credential that expired before it was replaced, and may have been ended meanwhile.
+    unchecked: Vec<(String, Time)>,
 }
 
 impl Renewal {
     pub fn new(login: Login, registration: &Registration, tenant: String) -> Renewal {
         let (issuer, client_id) = (registration.issuer.clone(), registration.client_id.clone());
         let issued = login.ledger_time();
-        Renewal { login, issuer, client_id, tenant, issued, attempts: 0, is_refused: false, unchecked: None }
+        Renewal { login, issuer, client_id, tenant, issued, attempts: 0, is_refused: false, unchecked: Vec::new() }
     }
 
     /// The console's registration, if it still offers this sign-in. A refresh token must not reach another provider.
@@ -51,7 +51,9 @@ impl Renewal {
         if self.login.is_expired() {
             self.renew(sessions, session).await?;
         }
-        if (self.login.is_expired() && self.is_refused) || self.registration(sessions).is_none() {
+        if (self.login.is_expired() && (self.is_refused || !self.login.can_renew()))
+            || self.registration(sessions).is_none()
+        {
             return session.end().await;
         } else if self.login.is_expired() {
             return Err(ApiError::unavailable(
@@ -69,13 +71,14 @@ impl Renewal {
             if self.login.is_due()
                 && self.adopt(&session).await.is_ok()
                 && self.login.is_due()
+                && !self.login.is_expired()
                 && session.confirm().await.is_ok()
                 && let Err(error) = self.renew(&sessions, &session).await
             {
                 tracing::warn!(%error, "cannot renew a sign-in");
             }
             self.hand_over(&session);
-            if self.login.is_expired() || self.unchecked.is_some() {
+            if self.login.is_expired() || !self.unchecked.is_empty() {
                 session.ended.cancel();
             }
             tokio::time::sleep(RENEWAL_POLL_INTERVAL).await;
@@ -110,8 +113,8 @@ impl Renewal {
         self.adopt(session).await?;
         let Some(registration) = self.registration(sessions).filter(|_| self.login.is_due()) else { return Ok(()) };
         let previous = sha256(&[self.login.credential.token.expose().as_bytes()]).to_string();
-        if self.login.is_expired() {
-            self.unchecked.get_or_insert((previous, self.issued));
+        if self.login.is_expired() && self.unchecked.iter().all(|(hash, _)| *hash != previous) {
+            self.unchecked.push((previous, self.issued));
         }
         match self.login.renew(registration, &sessions.ledger()).await {
             Ok(()) => (self.issued, self.is_refused) = (self.login.ledger_time(), false),
@@ -133,27 +136,28 @@ impl Renewal {
 
     /// The ledger cannot confirm an expired credential, so its entries must show that nobody ended it before it was replaced.
     async fn check_gap(&mut self, session: &Session) -> Result<(), ApiError> {
-        let (Some((hash, issued)), Some(credential)) = (&self.unchecked, session.credentials.first()) else {
+        let (Some((_, issued)), Some(credential)) = (self.unchecked.first(), session.credentials.first()) else {
             return Ok(());
         };
         let (client, subject) = (session.client(credential)?, serde_json::json!(credential.subject).to_string());
-        for (kind, text) in [
-            (kind::CREDENTIAL_REVOKED, hash.as_str()),
-            (kind::CREDENTIAL_EXPIRY_SET, hash),
-            (kind::PRINCIPAL_DISABLED, &subject),
-            (kind::ISSUER_SET, ""),
-            (kind::ISSUER_REMOVED, ""),
+        let hashes: Vec<&str> = self.unchecked.iter().map(|(hash, _)| hash.as_str()).collect();
+        for (kind, texts) in [
+            (kind::CREDENTIAL_REVOKED, hashes.clone()),
+            (kind::CREDENTIAL_EXPIRY_SET, hashes),
+            (kind::PRINCIPAL_DISABLED, vec![subject.as_str()]),
+            (kind::ISSUER_SET, vec![""]),
+            (kind::ISSUER_REMOVED, vec![""]),
         ] {
             let request =
                 v1::EntriesRequest { r#type: kind.to_owned(), from_time: issued.to_string(), ..Default::default() };
             let mut entries = client.entries(request, Deadline::after(LEDGER_TIMEOUT)).await?;
             while let Some(record) = entries.next().await? {
-                if String::from_utf8_lossy(&record.leaf).contains(text) {
+                if texts.iter().any(|text| String::from_utf8_lossy(&record.leaf).contains(text)) {
                     return session.end().await;
                 }
             }
         }
-        self.unchecked = None;
+        self.unchecked.clear();
         Ok(())
     }
 }

@@ -286,9 +286,14 @@ impl Sessions {
     }
 
     /// Ends a session and forgets its tokens.
-    pub async fn end(&self, session: &Session) -> Result<(), ApiError> {
-        let result = session.end().await;
-        self.all().retain(|_, other| other.is_open());
-        result
+    pub async fn end(&self, cookie: &str, key: &str) -> Result<(), ApiError> {
+        let slot = self.vault.as_ref().map(|vault| vault.slot(cookie, key));
+        let removed = OptionFuture::from(slot.as_ref().map(Slot::remove)).await;
+        let mut all = self.all();
+        if let Some(session) = all.get(&secret::digest(cookie)).filter(|session| session.key == secret::digest(key)) {
+            session.ended.cancel();
+        }
+        all.retain(|_, other| other.is_open());
+        removed.transpose().map(drop).map_err(ApiError::session_storage)
     }
 }

@@ -147,10 +147,12 @@ impl Slot {
     pub async fn remove(&self) -> io::Result<()> {
         let stem = self.stem.clone();
         let remove = move || {
+            let mut existed = false;
             for extension in [SESSION, LOGIN] {
-                unless_missing(fs::remove_file(stem.with_extension(extension)))?;
+                existed |= unless_missing(fs::remove_file(stem.with_extension(extension)))?.is_some();
             }
-            files::sync_parent(&stem)
+            // Anyone can send made-up secrets, which must cost no fsync.
+            if existed { files::sync_parent(&stem) } else { Ok(()) }
         };
         spawn_blocking(remove).await?
     }

@@ -6,7 +6,7 @@ import { Button, CopyButton, Copyable } from "../../components/controls.js";
 import { Icon } from "../../components/icon.js";
 import { Card, Tabs } from "../../components/layout.js";
 import { Payload, Withheld } from "../../components/payload.js";
-import { Loaded, Notice } from "../../components/states.js";
+import { Loaded } from "../../components/states.js";
 import { Text } from "../../components/text.js";
 import { Time } from "../../components/time.js";
 import { bytes, plural } from "../../lib/format.js";
