@@ -77,6 +77,17 @@ impl<'b> Extraction<'b> {
         clauses.filter_map(|clause| clause.key.as_ref()).any(|key| self.key_of_arguments(key).is_none())
     }
 
+    /// Whether the call is a look-up that forgets every row of a fact and remembers new ones.
+    pub(crate) fn replaces(&self, fact: &str) -> bool {
+        self.tool.facts.forget.iter().any(|clause| *clause.fact == *fact && clause.key.is_none())
+            && self.remembering(fact).any(|clause| clause.is_lookup(self.tool))
+    }
+
+    /// Whether no other tool remembers a fact.
+    pub(crate) fn is_only_source(&self, fact: &str) -> bool {
+        self.facts.tables.get(fact).is_some_and(|known| known.clauses == self.remembering(fact).count())
+    }
+
     /// The clauses that remember a fact.
     pub(crate) fn remembering(&self, fact: &str) -> impl Iterator<Item = &'b Remember> {
         self.tool.facts.remember.iter().filter(move |clause| *clause.fact == *fact)

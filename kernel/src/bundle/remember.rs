@@ -90,6 +90,8 @@ pub(super) struct Definition {
     has_keys: bool,
     /// Whether a row can have another value than `true`.
     pub(super) has_values: bool,
+    /// The number of clauses that remember it.
+    pub(super) clauses: usize,
     /// The tools that an agent can be told to call for it. A write is none, or the agent would cancel an order to be compensated.
     pub(super) sources: Vec<Arc<str>>,
 }
@@ -248,6 +250,7 @@ impl BundleFacts {
                 digest: Hash::default(),
                 has_keys: clause.has_key,
                 has_values: false,
+                clauses: 0,
                 sources: Vec::new(),
             };
             let table = facts.tables.entry(clause.fact.clone()).or_insert(new);
@@ -256,6 +259,7 @@ impl BundleFacts {
                 d.error(clause.at, BundleErrorKind::InvalidValue, message);
             }
             table.include(b"remember", tool, &clause.written);
+            table.clauses += 1;
             table.has_values |= !matches!(clause.value, Remembered::Presence);
             if clause.is_lookup(tool) && table.sources.last() != Some(&tool.name) {
                 table.sources.push(tool.name.clone());

@@ -71,13 +71,10 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
         let is_stale = ended.first().is_some_and(|call| table.forgotten > call.decision);
         let name = table.name.clone();
         let remembering: Vec<&RunningCall> = ended.iter().filter(|call| call.change != Change::Forgets).collect();
+        let is_list = view.has_keys(&name) && outcome.extraction.replaces(&name);
+        let replaced = is_list.then(|| take_list(table, &outcome.template));
         for (_, key, _) in forgets.iter().filter(|(fact, ..)| *fact == name) {
-            if key.is_none() && !remembering.is_empty() && outcome.status == Completion::Failure {
-                // A list that was to replace every row has not found them gone.
-                for row in &mut table.rows {
-                    (row.value, row.changed, table.changed) = (None, entry, entry);
-                }
-            } else if table.rows.extract_if(.., |row| key.as_ref().is_none_or(|key| *key == row.key)).count() > 0 {
+            if !is_list && table.rows.extract_if(.., |row| key.as_ref().is_none_or(|key| *key == row.key)).count() > 0 {
                 table.changed = entry;
             }
             table.forgotten = table.forgotten.max(entry);
@@ -88,6 +85,10 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
         let clauses = outcome.extraction.remembering(&name).filter(|_| !remembering.is_empty());
         let are_read: Vec<bool> =
             clauses.filter_map(|clause| remember(table, view, outcome, (clause, &remembering), is_stale)).collect();
+        if let Some(replaced) = replaced {
+            let is_read = !is_stale && !are_read.is_empty() && !are_read.contains(&false);
+            end_list(table, outcome, replaced, is_read);
+        }
         let omission = remembering.first().filter(|_| !are_read.is_empty()).map(|call| Omission {
             decision: call.decision,
             is_unreadable: are_read.contains(&false) && outcome.status == Completion::Success,
@@ -101,6 +102,30 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
         table.rows.retain(|row| !row.is_excluded || may_return(&table.running, &row.key));
     }
     evict(record, entry);
+}
+
+/// Makes every row unknown before a complete list replaces them, and removes and returns those of its end user.
+fn take_list(table: &mut FactTable, template: &FactRow) -> Vec<FactRow> {
+    for row in &mut table.rows {
+        (row.value, row.changed, table.changed) = (None, template.entry, template.entry);
+    }
+    table.rows.extract_if(.., |row| row.end_user == template.end_user).collect()
+}
+
+/// A list that was not read has not found the `replaced` rows gone. One that was makes up for the earlier calls of its tool.
+fn end_list(table: &mut FactTable, outcome: &CallOutcome<'_>, replaced: Vec<FactRow>, is_read: bool) {
+    if !is_read {
+        table.rows.extend(replaced);
+        table.rows.sort_by(|a, b| (&a.key, &a.end_user).cmp(&(&b.key, &b.end_user)));
+        table.rows.dedup_by(|a, b| (&a.key, &a.end_user) == (&b.key, &b.end_user));
+        lose(table, outcome.template.entry);
+    } else if outcome.extraction.is_only_source(&table.name) {
+        table.is_incomplete = false;
+        // A call that forgets nothing any more has ended with an unknown outcome.
+        let forgetting = table.running.iter().filter(|call| call.change == Change::Forgets);
+        let running: BTreeSet<String> = forgetting.map(|call| call.call.clone()).collect();
+        table.running.retain(|call| running.contains(&call.call));
+    }
 }
 
 /// Stores the rows of one clause, and returns whether it could read them; `None` if the call has failed.

@@ -80,6 +80,7 @@ pub(super) fn resumed(state: &mut impl StateWrite, at: &EntryFacts, event: &Even
     record.commitment = body.effects.replacement.unwrap_or(body.request_commitment);
     record.expires = body.effects.token_expires.unwrap_or(at.time);
     record.progress.suspended_until = None;
+    event.payload(FACTS_ROLE).into_iter().for_each(|facts| record.progress.replace_payload(FACTS_ROLE, facts));
     record.progress.executor = record.redeemed.take().map(|redeemed| redeemed.redeemer).or(record.progress.executor);
     state.put(StateKey::Outstanding(at.seq.0), Record::Outstanding(record));
 }

@@ -51,7 +51,7 @@ fn is_word(value: &str, text: &str, decimals: Option<usize>, is_meant: impl Fn(&
         let is_part_of_number = || {
             is_group(before.chars().rev(), value.chars(), (1..=3, 3..=3))
                 || is_group(after.chars(), value.chars().rev(), (3..=3, 1..=3))
-                || starts_with_magnitude(after)
+                || starts_with_magnitude(after, before.ends_with(['$', '£', '€']))
                 || before.ends_with(|c| NUMERALS.contains(c))
         };
         is_boundary(first, before.chars().rev(), OPENING)
@@ -71,10 +71,11 @@ fn with_commas(number: &str) -> Option<String> {
 }
 
 /// Whether the next word on the line multiplies the number before it, as in 500 million.
-fn starts_with_magnitude(text: &str) -> bool {
+fn starts_with_magnitude(text: &str, is_money: bool) -> bool {
     let text = text.trim_start_matches(is_space);
     let word: String = text.chars().take_while(|c| c.is_alphabetic()).take(16).collect();
     MAGNITUDES.split(' ').any(|short| short == word)
+        || (is_money && ["k", "m", "mm", "b"].contains(&word.as_str()))
         || MAGNITUDE_PREFIXES.split(' ').any(|prefix| word.starts_with(prefix))
         || word.starts_with(|c| NUMERALS.contains(c))
 }

@@ -1,7 +1,7 @@
 //! A row must not stay known once a later result or a write may have made it untrue, and its record must confirm no guess.
 
 use assent_kernel::command::Complete;
-use assent_kernel::command::Completion::{Failure, Success, Suspended};
+use assent_kernel::command::Completion::{Failure, Success, Suspended, Unknown};
 use assent_kernel::event::OUTPUT_ROLE;
 use assent_kernel::reason::ReasonCode::{FactMissing, Resumed};
 use assent_kernel::state::Record;
@@ -120,6 +120,27 @@ fn a_list_that_forgets_its_fact_replaces_every_row() {
 }
 
 #[test]
+fn a_deny_list_is_unknown_from_a_bad_refresh_until_a_good_one() {
+    let source = "form: short
+tools: [pay, {name: list, category: read, forget: [{fact: flagged}], remember: [{fact: flagged, each: result, key: item}]}]
+rules: [{tool: pay, condition: args.to in facts.flagged, decision: deny}, {decision: allow}]";
+    let list = |user| for_user(user, call("list", "{}"));
+    let verdicts = |world: &mut World| ["A", "B"].map(|to| verdict(world, for_user("ann", pay(to))));
+    for (status, result) in [(Failure, ""), (Success, r#"{"error":"timeout"}"#), (Unknown, "")] {
+        let mut world = world_at(13, &format!("limits: {{strikes: 99}}\n{source}"));
+        perform(&mut world, list("ann"), r#"["A"]"#);
+        assert_eq!(verdicts(&mut world), [Deny, Allow]);
+        start(&mut world, list("ann")).finish(&mut world, status, result);
+        assert_eq!(verdicts(&mut world), [Deny, Deny], "{status:?}");
+        perform(&mut world, list("bob"), "[]");
+        assert_eq!(verdicts(&mut world)[0], Deny, "another end user's list lifts nothing");
+        perform(&mut world, list("ann"), r#"["B"]"#);
+        assert_eq!(verdicts(&mut world), [Allow, Deny], "{status:?}");
+        replays(&world);
+    }
+}
+
+#[test]
 fn a_result_whose_key_cannot_be_read_outdates_every_row() {
     let guarded =
         DESK.replace("{fact: order, key: result.id,", r#"{fact: order, when: '"id" in result', key: result.id,"#);
@@ -206,6 +227,23 @@ rules:
     replays(&world);
     erase_all(&mut world, assent_kernel::event::FACTS_ROLE);
     crate::support::erasure::replays_without_erased(&world);
+}
+
+#[test]
+fn a_resumed_call_relies_on_the_facts_that_let_it_resume() {
+    let source = "form: short
+tools: [{name: get_order, remember: [{fact: order, key: result.id, value: result.status}]}, cancel]
+rules:
+  - {tool: get_order, decision: allow}
+  - {condition: 'facts.order.A1 == \"pending\" || facts.order.B2 == \"pending\"', decision: allow}";
+    let mut world = world_at(13, source);
+    for results in [vec![PENDING.to_owned()], vec![CANCELLED.to_owned(), PENDING.replace("A1", "B2")]] {
+        results.iter().for_each(|result| look_up(&mut world, result));
+        start(&mut world, cancel()).finish(&mut world, Suspended, "");
+    }
+    look_up(&mut world, &CANCELLED.replace("A1", "B2"));
+    assert_eq!(verdict(&mut world, cancel()), Deny);
+    replays(&world);
 }
 
 #[test]

@@ -52,6 +52,7 @@ fn said_matches_whole_words_only() {
         ("Pay 1 500 or 250\u{202f}000", "250"),
         ("Pay 1  500", "500"),
         ("Pay 500 million, 500 Mio. or 500 lakhs", "500"),
+        ("Pay $500 M", "500"),
         ("Pay 12.5 billion", "12.5"),
         ("支付500万元", "500"),
         ("3万5000円", "5000"),

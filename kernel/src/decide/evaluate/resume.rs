@@ -3,7 +3,7 @@
 use assent_ledger::ids::{Seq, Time};
 
 use super::judgement::{Judgement, ReplacementCall};
-use super::{called, facts, identity, obligations, record, try_call};
+use super::{called, facts, identity, judge, obligations, record};
 use crate::bundle::Outcome;
 use crate::command::{CallContext, Evaluate};
 use crate::decide::approvals::{is_forbidding, policy_hash};
@@ -95,11 +95,14 @@ fn find<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>) -> Option<(
         // An unchanged policy is not evaluated on unchanged facts, because the call's own taint could deny it.
         let has_other_facts = facts::have_changed(ctx.state, seq, known, ctx.now);
         let needs_trial = known.progress.policy != Some(policy) || has_other_facts;
-        let resumes = known.progress.suspended_until.unwrap_or(known.expires) > ctx.now
+        let is_resumable = known.progress.suspended_until.unwrap_or(known.expires) > ctx.now
             && is_same(asked, known)
-            && may_continue(ctx, seq, known)
-            && (!needs_trial || (trials.next().is_some() && !is_forbidden(ctx, asked, known, has_other_facts)));
-        resumes.then(|| (seq, known.clone()))
+            && may_continue(ctx, seq, known);
+        match (is_resumable, needs_trial) {
+            (false, _) => None,
+            (true, false) => Some((seq, known.clone())),
+            (true, true) => trials.next().and_then(|_| Some((seq, tried(ctx, asked, known, has_other_facts)?))),
+        }
     })
 }
 
@@ -124,31 +127,32 @@ fn replaced(requested: &Evaluate, known: &OutstandingRecord) -> Option<Evaluate>
     Some(Evaluate { tool: known.tool.clone(), inputs, ..requested.clone() })
 }
 
-/// Whether the policy in force forbids the call on its old terms. Nobody has approved it on other facts.
-fn is_forbidden<S: StateRead>(
+/// The call with the facts that the policy in force relies on; `None` if that forbids it on its old terms. Nobody has approved it on other facts.
+fn tried<S: StateRead>(
     ctx: &Context<'_, S>,
     asked: &CallRequest<'_>,
     known: &OutstandingRecord,
     has_other_facts: bool,
-) -> bool {
+) -> Option<OutstandingRecord> {
     let mut evaluate = replaced(asked.evaluate, known).unwrap_or_else(|| asked.evaluate.clone());
     evaluate.context.approval_id = None;
     let again = Some(EarlierAttempt { started: Some(known.call_id()), ..EarlierAttempt::default() });
-    try_call(ctx, &CallRequest { evaluate: &evaluate, arguments: None, again, ..*asked }).is_some_and(
-        |(effective, outcome)| {
-            // The contract saw this call alone.
-            let also = [
-                ReasonCode::ContractViolated,
-                ReasonCode::FactMissing,
-                ReasonCode::PolicyError,
-                ReasonCode::PolicyBudget,
-            ];
-            let is_denied = is_forbidding(&outcome.codes) || also.iter().any(|code| outcome.codes.contains(code));
-            (effective == Verdict::Deny && is_denied)
-                || (effective == Verdict::Escalate && has_other_facts)
-                || requires_more(&outcome, known)
-        },
-    )
+    let asked = CallRequest { evaluate: &evaluate, arguments: None, again, ..*asked };
+    let mut call = known.clone();
+    let Ok((judged, _)) = judge(ctx, &asked, &mut Vec::new()) else { return Some(call) };
+    let (effective, codes) = (judged.effective(), &judged.outcome.codes);
+    // The contract saw this call alone.
+    let also =
+        [ReasonCode::ContractViolated, ReasonCode::FactMissing, ReasonCode::PolicyError, ReasonCode::PolicyBudget];
+    let is_denied =
+        effective == Verdict::Deny && (is_forbidding(codes) || also.iter().any(|code| codes.contains(code)));
+    if is_denied || (effective == Verdict::Escalate && has_other_facts) || requires_more(&judged.outcome, known) {
+        return None;
+    }
+    if effective != Verdict::Deny {
+        call.progress.replace_payload(FACTS_ROLE, &judged.facts.unwrap_or_default().to_payload().bytes);
+    }
+    Some(call)
 }
 
 /// Whether an outcome requires an obligation that the suspended call does not have, with the same parameters.

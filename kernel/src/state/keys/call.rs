@@ -105,6 +105,11 @@ impl CallProgress {
     pub(crate) fn payload(&self, role: &str) -> Option<&[u8]> {
         self.payloads.iter().find(|(known, _)| known == role).map(|(_, bytes)| bytes.as_slice())
     }
+
+    /// Replaces a payload if it keeps one of that role.
+    pub(crate) fn replace_payload(&mut self, role: &str, bytes: &[u8]) {
+        self.payloads.iter_mut().filter(|(known, _)| known == role).for_each(|(_, known)| *known = bytes.to_vec());
+    }
 }
 
 impl ApprovalDetailsRecord {
