@@ -61,6 +61,8 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
     let entry = outcome.template.entry;
     // They come from the clauses and not from `running`, because a second outcome can follow an unknown one.
     let forgets: Vec<_> = outcome.extraction.targets().filter(|(.., change)| *change == Change::Forgets).collect();
+    // A table does not know whose rows it lacks.
+    let has_one_user = record.tables.iter().flat_map(|table| &table.rows).all(|row| row.end_user == view.end_user);
     let mut tables = Vec::new();
     for table in record.tables.iter_mut().filter(|table| table.environment == view.environment) {
         // A call with an unknown outcome can still turn out to have succeeded.
@@ -87,7 +89,7 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
             clauses.filter_map(|clause| remember(table, view, outcome, (clause, &remembering), is_stale)).collect();
         if let Some(replaced) = replaced {
             let is_read = !is_stale && !are_read.is_empty() && !are_read.contains(&false);
-            end_list(table, outcome, replaced, is_read);
+            end_list(table, outcome, replaced, (is_read, has_one_user));
         }
         let omission = remembering.first().filter(|_| !are_read.is_empty()).map(|call| Omission {
             decision: call.decision,
@@ -113,13 +115,18 @@ fn take_list(table: &mut FactTable, template: &FactRow) -> Vec<FactRow> {
 }
 
 /// A list that was not read has not found the `replaced` rows gone. One that was makes up for the earlier calls of its tool.
-fn end_list(table: &mut FactTable, outcome: &CallOutcome<'_>, replaced: Vec<FactRow>, is_read: bool) {
+fn end_list(
+    table: &mut FactTable,
+    outcome: &CallOutcome<'_>,
+    replaced: Vec<FactRow>,
+    (is_read, has_one_user): (bool, bool),
+) {
     if !is_read {
         table.rows.extend(replaced);
         table.rows.sort_by(|a, b| (&a.key, &a.end_user).cmp(&(&b.key, &b.end_user)));
         table.rows.dedup_by(|a, b| (&a.key, &a.end_user) == (&b.key, &b.end_user));
         lose(table, outcome.template.entry);
-    } else if outcome.extraction.is_only_source(&table.name) {
+    } else if has_one_user && outcome.extraction.is_only_source(&table.name) {
         table.is_incomplete = false;
         // A call that forgets nothing any more has ended with an unknown outcome.
         let forgetting = table.running.iter().filter(|call| call.change == Change::Forgets);

@@ -132,10 +132,11 @@ rules: [{tool: pay, condition: args.to in facts.flagged, decision: deny}, {decis
         assert_eq!(verdicts(&mut world), [Deny, Allow]);
         start(&mut world, list("ann")).finish(&mut world, status, result);
         assert_eq!(verdicts(&mut world), [Deny, Deny], "{status:?}");
-        perform(&mut world, list("bob"), "[]");
-        assert_eq!(verdicts(&mut world)[0], Deny, "another end user's list lifts nothing");
         perform(&mut world, list("ann"), r#"["B"]"#);
         assert_eq!(verdicts(&mut world), [Allow, Deny], "{status:?}");
+        start(&mut world, list("ann")).finish(&mut world, status, result);
+        perform(&mut world, list("bob"), "[]");
+        assert_eq!(verdicts(&mut world), [Deny, Deny], "another end user's list lifts nothing");
         replays(&world);
     }
 }
@@ -244,6 +245,21 @@ rules:
     look_up(&mut world, &CANCELLED.replace("A1", "B2"));
     assert_eq!(verdict(&mut world, cancel()), Deny);
     replays(&world);
+}
+
+#[test]
+fn a_call_that_began_without_facts_does_not_resume_on_them() {
+    let source = |condition: &str| {
+        format!(
+            "form: short\ntools: [{{name: get_order, remember: [{{fact: order, key: result.id}}]}}, cancel]\n\
+             rules: [{{condition: '{condition}', decision: allow}}]"
+        )
+    };
+    let mut world = world_at(13, &source("true"));
+    start(&mut world, cancel()).finish(&mut world, Suspended, "");
+    crate::support::calls::activate_source(&mut world, &source("!(args.id in facts.order)"));
+    let decision = request(&mut world, cancel()).decision;
+    assert!(decision.verdict == Allow && !decision.codes.contains(&Resumed));
 }
 
 #[test]

@@ -149,10 +149,12 @@ fn tried<S: StateRead>(
     if is_denied || (effective == Verdict::Escalate && has_other_facts) || requires_more(&judged.outcome, known) {
         return None;
     }
+    let facts = judged.facts.unwrap_or_default();
     if effective != Verdict::Deny {
-        call.progress.replace_payload(FACTS_ROLE, &judged.facts.unwrap_or_default().to_payload().bytes);
+        call.progress.replace_payload(FACTS_ROLE, &facts.to_payload().bytes);
     }
-    Some(call)
+    // A call that began without facts has no place for them, so their next change would go unnoticed.
+    (known.progress.uses_facts || facts.relied_on.is_empty()).then_some(call)
 }
 
 /// Whether an outcome requires an obligation that the suspended call does not have, with the same parameters.
