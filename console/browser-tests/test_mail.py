@@ -106,7 +106,11 @@ def test_mail_goes_by_role_over_tls(ledger: Ledger, tenant: Tenant, tmp_path: Pa
         boxes.wait("relay", 4)
 
         page = visits.open(console, ledger.operator, "/cluster")
-        causes = {"mistyped": "password with code 535", "untrusted": "certificate", "unencrypted": "STARTTLS is not supported"}
+        causes = {
+            "mistyped": "password with code 535",
+            "untrusted": "certificate",
+            "unencrypted": "STARTTLS is not supported",
+        }
         for name, cause in causes.items():
             expect(page.get_by_role("row").filter(has_text=name)).to_contain_text(cause)
 
