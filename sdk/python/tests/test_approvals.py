@@ -79,4 +79,4 @@ def test_a_refusal_and_its_message_reach_the_next_call(node: Node, assent: Assen
     with pytest.raises(Denied, match=r"it was paid last week.*APPROVAL_DENIED.*Do not repeat") as no:
         assent.start(*call)
     assert "fraud" not in no.value.for_model()
-    assert call[1] not in [each["inputs"] for each in alice.approvals()]
+    assert call[1] not in [each.get("inputs") for each in alice.approvals()]
