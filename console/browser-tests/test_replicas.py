@@ -99,6 +99,7 @@ def test_a_sign_in_works_on_both_replicas_and_outlasts_them(deployment: Deployme
     expect(page).to_have_url(f"{url}/usage?x=1")
     approval = deployment.tenant.ask("records.import", {"mode": "append"})
     page.get_by_role("link", name="Approvals").first.click()
+    page.get_by_role("button", name="Show all requests").click()
     page.locator(f"a[href^='{BASE}/approvals/{approval}']").first.click()
     expect(page.get_by_text("an agent that you own")).to_be_visible()
     assert page.url.startswith(f"{url}/approvals/{approval}")
