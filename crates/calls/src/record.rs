@@ -172,7 +172,10 @@ impl CallRecord {
         let modified = self.payload("modified").filter(|_| joins).cloned();
         let call = &mut self.call;
         (call.seq, call.decision_id, call.time) = (entry.seq.0, entry.event_id.to_string(), entry.time);
-        call.run_id = entry.run_id.as_deref().unwrap_or_default().to_owned();
+        // An attempt that a kill switch stops has no run, but the call still ends with its own.
+        if let Some(run_id) = entry.run_id.as_deref() {
+            run_id.clone_into(&mut call.run_id);
+        }
         call.payloads = modified.into_iter().chain(PayloadRef::of(entry)).collect();
         remember(&mut self.run_ids, &self.call.run_id);
         decision.rules.shown.iter().for_each(|rule| remember(&mut self.rule_ids, rule));

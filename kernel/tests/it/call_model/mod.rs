@@ -236,6 +236,19 @@ fn the_model_finds_the_faults_of_version_12() {
 }
 
 #[test]
+fn an_approved_call_ends_with_its_run_after_a_stopped_attempt() {
+    let (back, conversation, conduct) = (0, 3, Conduct::Succeed);
+    let actions = [
+        Action::Call { conversation, amount: 400, conduct },
+        Action::Vote { back, approver: 0, vote: Vote::Approve },
+        Action::Toggle(history::Switch::Tenant),
+        Action::Resend { back, conduct },
+        Action::CloseRun { conversation },
+    ];
+    Trial::new((13, Terms::Contract)).play(&actions.map(|action| (0, action)).to_vec(), |_| {}).unwrap();
+}
+
+#[test]
 fn a_replay_explains_a_stopped_call_whose_approval_is_erased() {
     let (back, conduct) = (0, Conduct::Succeed);
     let actions = [
