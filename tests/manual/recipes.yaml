@@ -42,6 +42,17 @@ scenarios:
       - {evaluate: {tool: refund, args: {order: C-3}}, end_user: "42", expect: {verdict: allow}}
       - {evaluate: {tool: get_order}, result: {id: D-4, customer: ""}}
       - {evaluate: {tool: refund, args: {order: D-4}}, expect: {verdict: deny, codes: [RULE_DENIED]}}
+  - name: Never pay a blocked payee
+    steps:
+      - {evaluate: {tool: pay, args: {to: DE02}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
+      - {evaluate: {tool: list_blocked}, result: {payees: [DE01]}}
+      - {evaluate: {tool: pay, args: {to: DE02}}, expect: {verdict: allow}}
+      - {evaluate: {tool: pay, args: {to: de01}}, expect: {verdict: deny, codes: [RULE_DENIED]}}
+      - {evaluate: {tool: pay, args: {to: "DE01 "}}, expect: {verdict: deny, codes: [ARGUMENTS_INVALID]}}
+      - advance: {seconds: 660}
+      - {evaluate: {tool: pay, args: {to: DE03}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
+      - {evaluate: {tool: list_blocked, args: {page: 2}}, result: {payees: []}}
+      - {evaluate: {tool: pay, args: {to: DE01}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
   - name: Accept returns for 30 days
     steps:
       - {evaluate: {tool: get_order}, result: {id: A-1, delivered_at: "2029-12-02T00:10:00Z"}}

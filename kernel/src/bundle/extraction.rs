@@ -79,8 +79,12 @@ impl<'b> Extraction<'b> {
 
     /// Whether the call is a look-up that forgets every row of a fact and remembers new ones.
     pub(crate) fn replaces(&self, fact: &str) -> bool {
-        self.tool.facts.forget.iter().any(|clause| *clause.fact == *fact && clause.key.is_none())
-            && self.remembering(fact).any(|clause| clause.is_lookup(self.tool))
+        self.tool.replaces(fact)
+    }
+
+    /// Whether the call is known to have no arguments, with which an agent could select a page or a part of a list.
+    pub(crate) fn is_unfiltered(&self) -> bool {
+        self.args.as_ref().is_some_and(|args| args.iter().all(|(_, value)| *value == Value::Null))
     }
 
     /// Whether no other tool remembers a fact.

@@ -100,14 +100,15 @@ impl Knowledge {
             until: Time::MAX,
         };
         let (mut view, mut record) = (FactView::default(), FactsRecord::default());
-        for (name, digest, has_keys) in bundle.fact_definitions() {
-            view.definitions.insert(name.to_owned(), FactDefinition { digest, has_keys, since: entry, time });
+        for (name, definition @ FactDefinition { has_keys, .. }) in bundle.fact_definitions() {
+            view.definitions.insert(name.to_owned(), definition);
             let mut rows: Vec<FactRow> = match assumed.facts.get(name) {
                 Some(Value::Object(rows)) if has_keys => rows.iter().map(|(key, value)| row(key, value)).collect(),
                 value => value.filter(|_| !has_keys).map(|value| row("", value)).into_iter().collect(),
             };
             rows.sort_by(|a, b| a.key.cmp(&b.key));
-            record.tables.push(FactTable { name: name.to_owned(), rows, ..FactTable::default() });
+            let listing = assumed.facts.get(name).map(|_| row("", &Value::Null));
+            record.tables.push(FactTable { name: name.to_owned(), rows, listing, ..FactTable::default() });
         }
         let message =
             |text: &String| UserMessage { entry, time, credential: None, end_user: String::new(), text: text.clone() };
@@ -220,8 +221,11 @@ impl Knowledge {
                 (false, false) => Some(format!(
                     "no look-up in this run has returned the `{fact}` that the call needs; if you have not yet, call {lookups} first"
                 )),
+                (true, false) if self.view.lacks_listing(fact) => Some(format!(
+                    "the call needs a recent and complete list `{fact}`; call {lookups} without arguments. If that does not help, tell the user: the result may be too large, or not fit the policy's `remember`"
+                )),
                 (true, false) if !self.view.has_all_rows(fact) => Some(format!(
-                    "`{fact}` is incomplete in this run, for example because a result did not fit the policy's `remember`; call {lookups}, and tell the user if that does not help"
+                    "`{fact}` is incomplete in this run, for example because a result was too large or did not fit the policy's `remember`; call {lookups}, and tell the user if that does not help"
                 )),
                 (true, false) => {
                     Some(format!("`{fact}` is not known for this call; wait for running calls, then call {lookups}, and tell the user if that does not help"))

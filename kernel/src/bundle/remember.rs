@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use assent_ledger::hash::{Hash, sha256};
+use assent_ledger::ids::{Seq, Time};
 
 use super::capability::SubjectPattern;
 use super::cel::{Cel, Reading, Type};
@@ -17,6 +18,7 @@ use super::source::{Node, NodeKind};
 use super::tool::Tool;
 use crate::calendar;
 use crate::limits::{FACT_LIFE_MICROS, FACT_TABLES_MAX};
+use crate::state::keys::facts::FactDefinition;
 
 /// Most bytes of a fact's name.
 const NAME_BYTES_MAX: usize = 64;
@@ -88,6 +90,7 @@ pub(super) struct Definition {
     /// Digest of the clauses that remember and forget it.
     pub(super) digest: Hash,
     has_keys: bool,
+    is_list: bool,
     /// Whether a row can have another value than `true`.
     pub(super) has_values: bool,
     /// The number of clauses that remember it.
@@ -230,7 +233,12 @@ impl ToolFacts {
     }
 
     pub(super) fn reads_arguments(&self) -> bool {
-        self.expressions().any(Cel::reads_arguments)
+        // A list is complete only if its look-up has no arguments.
+        self.expressions().any(Cel::reads_arguments) || self.remember.iter().any(|clause| self.relists(clause))
+    }
+
+    fn relists(&self, clause: &Remember) -> bool {
+        clause.has_key && self.forget.iter().any(|forget| forget.fact == clause.fact && forget.key.is_none())
     }
 }
 
@@ -249,6 +257,7 @@ impl BundleFacts {
             let new = Definition {
                 digest: Hash::default(),
                 has_keys: clause.has_key,
+                is_list: false,
                 has_values: false,
                 clauses: 0,
                 sources: Vec::new(),
@@ -259,6 +268,7 @@ impl BundleFacts {
                 d.error(clause.at, BundleErrorKind::InvalidValue, message);
             }
             table.include(b"remember", tool, &clause.written);
+            table.is_list |= tool.replaces(&clause.fact);
             table.clauses += 1;
             table.has_values |= !matches!(clause.value, Remembered::Presence);
             if clause.is_lookup(tool) && table.sources.last() != Some(&tool.name) {
@@ -317,14 +327,16 @@ impl Definition {
 }
 
 impl CompiledBundle {
-    /// The name of each fact, with the digest of its clauses and whether it has keys.
-    pub(crate) fn fact_definitions(&self) -> impl Iterator<Item = (&str, Hash, bool)> {
-        self.facts.tables.iter().map(|(name, table)| (&**name, table.digest, table.has_keys))
+    /// The name and definition of each fact, as if it were collected since the first entry.
+    pub(crate) fn fact_definitions(&self) -> impl Iterator<Item = (&str, FactDefinition)> {
+        self.facts.tables.iter().map(|(name, &Definition { digest, has_keys, is_list, .. })| {
+            (&**name, FactDefinition { digest, has_keys, is_list, since: Seq(0), time: Time(0) })
+        })
     }
 
     /// The names of the facts that its tools remember, each with whether it has keys.
     pub fn fact_names(&self) -> impl Iterator<Item = (&str, bool)> {
-        self.fact_definitions().map(|(name, _, has_keys)| (name, has_keys))
+        self.fact_definitions().map(|(name, fact)| (name, fact.has_keys))
     }
 
     /// Whether it reads calls' results or the user's words.
@@ -334,6 +346,14 @@ impl CompiledBundle {
 }
 
 impl Tool {
+    /// Whether it is a look-up that forgets every row of a fact with keys, and remembers new ones.
+    pub(super) fn replaces(&self, fact: &str) -> bool {
+        self.facts
+            .remember
+            .iter()
+            .any(|clause| *clause.fact == *fact && self.facts.relists(clause) && clause.is_lookup(self))
+    }
+
     /// Whether its results or arguments change facts or usage, so that a replay needs them.
     pub fn reads_outcomes(&self) -> bool {
         self.facts.reads_outcomes()

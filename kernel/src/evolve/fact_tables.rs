@@ -34,6 +34,7 @@ pub(super) fn start(record: &mut FactsRecord, view: &FactView, fact: &str, call:
         // A write that is still running can make rows of the new definition untrue.
         table.running.retain(|call| call.change != Change::Adds);
         (table.since, table.rows, table.is_incomplete) = (since, Vec::new(), false);
+        table.listing = None;
     }
     let is_it = |table: &FactTable| table.name == fact && table.environment == view.environment;
     if !record.tables.iter().any(is_it) {
@@ -61,8 +62,6 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
     let entry = outcome.template.entry;
     // They come from the clauses and not from `running`, because a second outcome can follow an unknown one.
     let forgets: Vec<_> = outcome.extraction.targets().filter(|(.., change)| *change == Change::Forgets).collect();
-    // A table does not know whose rows it lacks.
-    let has_one_user = record.tables.iter().flat_map(|table| &table.rows).all(|row| row.end_user == view.end_user);
     let mut tables = Vec::new();
     for table in record.tables.iter_mut().filter(|table| table.environment == view.environment) {
         // A call with an unknown outcome can still turn out to have succeeded.
@@ -73,7 +72,7 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
         let is_stale = ended.first().is_some_and(|call| table.forgotten > call.decision);
         let name = table.name.clone();
         let remembering: Vec<&RunningCall> = ended.iter().filter(|call| call.change != Change::Forgets).collect();
-        let is_list = view.has_keys(&name) && outcome.extraction.replaces(&name);
+        let is_list = outcome.extraction.replaces(&name);
         let replaced = is_list.then(|| take_list(table, &outcome.template));
         for (_, key, _) in forgets.iter().filter(|(fact, ..)| *fact == name) {
             if !is_list && table.rows.extract_if(.., |row| key.as_ref().is_none_or(|key| *key == row.key)).count() > 0 {
@@ -89,7 +88,8 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
             clauses.filter_map(|clause| remember(table, view, outcome, (clause, &remembering), is_stale)).collect();
         if let Some(replaced) = replaced {
             let is_read = !is_stale && !are_read.is_empty() && !are_read.contains(&false);
-            end_list(table, outcome, replaced, (is_read, has_one_user));
+            let decision = ended.first().map_or(entry, |call| call.decision);
+            end_list(table, outcome, replaced, is_read.then_some(decision));
         }
         let omission = remembering.first().filter(|_| !are_read.is_empty()).map(|call| Omission {
             decision: call.decision,
@@ -115,24 +115,31 @@ fn take_list(table: &mut FactTable, template: &FactRow) -> Vec<FactRow> {
 }
 
 /// A list that was not read has not found the `replaced` rows gone. One that was makes up for the earlier calls of its tool.
-fn end_list(
-    table: &mut FactTable,
-    outcome: &CallOutcome<'_>,
-    replaced: Vec<FactRow>,
-    (is_read, has_one_user): (bool, bool),
-) {
-    if !is_read {
+fn end_list(table: &mut FactTable, outcome: &CallOutcome<'_>, replaced: Vec<FactRow>, read_by: Option<Seq>) {
+    let ages = outcome.extraction.remembering(&table.name).map(|clause| until(clause, &outcome.template));
+    let until = ages.min().unwrap_or(outcome.template.until);
+    let listing = read_by.filter(|_| outcome.extraction.is_unfiltered());
+    let listing = listing.map(|decision| FactRow { decision, until, ..outcome.template.clone() });
+    if listing.as_ref().map(|new| &new.end_user) != table.listing.as_ref().map(|old| &old.end_user) {
+        table.changed = outcome.template.entry;
+    }
+    table.listing = listing;
+    if read_by.is_none() {
         table.rows.extend(replaced);
         table.rows.sort_by(|a, b| (&a.key, &a.end_user).cmp(&(&b.key, &b.end_user)));
         table.rows.dedup_by(|a, b| (&a.key, &a.end_user) == (&b.key, &b.end_user));
         lose(table, outcome.template.entry);
-    } else if has_one_user && outcome.extraction.is_only_source(&table.name) {
+    } else if table.listing.is_some() && outcome.extraction.is_only_source(&table.name) {
         table.is_incomplete = false;
         // A call that forgets nothing any more has ended with an unknown outcome.
         let forgetting = table.running.iter().filter(|call| call.change == Change::Forgets);
         let running: BTreeSet<String> = forgetting.map(|call| call.call.clone()).collect();
         table.running.retain(|call| running.contains(&call.call));
     }
+}
+
+fn until(clause: &Remember, template: &FactRow) -> Time {
+    clause.max_age.map_or(template.until, |age| Time(template.time.0.saturating_add(age)))
 }
 
 /// Stores the rows of one clause, and returns whether it could read them; `None` if the call has failed.
@@ -160,11 +167,12 @@ fn remember(
             keys.into_iter().map(|key| (key, None)).collect()
         }
     };
-    let until = clause.max_age.map_or(Time::MAX, |age| Time(outcome.template.time.0.saturating_add(age)));
+    let until = until(clause, &outcome.template);
     let decision = calls.first().map_or(outcome.template.decision, |call| call.decision);
     // If a row is missing, it may have been the first.
-    let is_first_known = !table.is_incomplete && view.has_all_rows(&table.name);
-    let is_shared = view.has_keys(&table.name) && !clause.keeps_first;
+    let is_list = outcome.extraction.replaces(&table.name);
+    let is_first_known = is_list || (!table.is_incomplete && view.has_all_rows(&table.name));
+    let is_shared = view.has_keys(&table.name) && !clause.keeps_first && !is_list;
     for (key, value) in rows {
         let mut row = FactRow { key, value, decision, until, ..outcome.template.clone() };
         // Another end user's call overlapped with this one, and may have changed the row.
@@ -267,7 +275,8 @@ pub(super) fn remove(record: &mut FactsRecord, entry: Seq, is_gone: impl Fn(Seq,
     for table in &mut record.tables {
         let has_gone_source =
             |row: &mut FactRow| is_gone(row.decision, Some(row.time)) || is_gone(row.entry, Some(row.time));
-        if let Some(newest) = table.rows.extract_if(.., has_gone_source).map(|row| row.updated()).max() {
+        let listing = table.listing.take_if(has_gone_source);
+        if let Some(newest) = table.rows.extract_if(.., has_gone_source).chain(listing).map(|row| row.updated()).max() {
             table.forgotten = table.forgotten.max(newest);
             lose(table, entry);
         }

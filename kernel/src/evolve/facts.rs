@@ -31,9 +31,10 @@ pub(super) fn bundle_activated(
 ) {
     let before = FactDefinitionsRecord::of(state, tenant, &body.environment).facts;
     let bundle = state.bundle(&body.bundle);
-    let defined = bundle.iter().flat_map(|bundle| bundle.fact_definitions()).map(|(name, digest, has_keys)| {
-        let known = before.get(name).filter(|known| known.digest == digest).copied();
-        (name.to_owned(), known.unwrap_or(FactDefinition { digest, has_keys, since: at.seq, time: at.time }))
+    let defined = bundle.iter().flat_map(|bundle| bundle.fact_definitions()).map(|(name, new)| {
+        let known =
+            before.get(name).filter(|known| (known.digest, known.is_list) == (new.digest, new.is_list)).copied();
+        (name.to_owned(), known.unwrap_or(FactDefinition { since: at.seq, time: at.time, ..new }))
     });
     let record = FactDefinitionsRecord { facts: defined.collect() };
     let key = StateKey::FactDefinitions(tenant.clone(), body.environment.clone());
@@ -90,7 +91,7 @@ pub(super) fn ended(
             entry,
             changed: entry,
             time: now,
-            until: Time::MAX,
+            until: Time(now.0.saturating_add(FACT_LIFE_MICROS)),
         };
         let outcome =
             fact_tables::CallOutcome { call: call.call_id(), status, reporter, extraction: &extraction, template };
@@ -170,7 +171,9 @@ fn next_entry(state: &impl StateWrite) -> Seq {
 }
 
 fn bundle_of(state: &impl StateWrite, call: &OutstandingRecord) -> Option<Arc<CompiledBundle>> {
-    call.progress.uses_facts.then(|| active_bundle(state, &call.tenant, &call.environment))?
+    // A call that was decided before its tool had clauses must still forget what the run has learnt since.
+    let has_facts = || call.redeemed.is_some() && state.named(StateKey::Facts, &call.tenant, &[&call.run_id]).is_some();
+    (call.progress.uses_facts || has_facts()).then(|| active_bundle(state, &call.tenant, &call.environment))?
 }
 
 fn extraction<'b>(

@@ -73,7 +73,8 @@ fn of_mcp(mut members: Object) -> Option<Value> {
     }
     let texts = blocks.iter().filter_map(|block| block.child("text")?.as_str());
     let from_text = texts.map(of_text).collect::<Option<Vec<Value>>>().and_then(|mut values| match values.len() {
-        1 => values.pop(),
+        // No text is not an empty list: servers also send it for a null.
+        0 | 1 => values.pop(),
         _ => Some(Value::Array(values)),
     });
     let Some(structured @ Value::Object(_)) = members.remove("structuredContent") else { return from_text };

@@ -77,6 +77,14 @@ impl FactView {
         self.definitions.get(name).is_some_and(|definition| definition.time <= self.opened)
             && !self.stored().is_some_and(|record| record.lacks_tables)
             && !self.table(name).is_some_and(|table| table.is_incomplete)
+            && !self.lacks_listing(name)
+    }
+
+    /// Whether the fact is a list that this end user has not recently received whole.
+    pub(crate) fn lacks_listing(&self, name: &str) -> bool {
+        let listing = self.table(name).and_then(|table| table.listing.as_ref());
+        self.definitions.get(name).is_some_and(|definition| definition.is_list)
+            && !listing.is_some_and(|listing| listing.end_user == self.end_user && listing.until > self.now)
     }
 
     pub(crate) fn has_keys(&self, name: &str) -> bool {

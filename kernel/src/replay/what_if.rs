@@ -110,9 +110,7 @@ impl WhatIf {
     /// Whether the recorded state has the other bundle's facts. It has only those that the active bundle defined in the same way.
     fn has_recorded_facts(&self, state: &MemoryState, recorded: &Recorded, decision: &PolicyDecision) -> bool {
         let known = FactDefinitionsRecord::of(state, &recorded.entry.tenant, &decision.environment).facts;
-        self.bundle
-            .fact_definitions()
-            .all(|(name, digest, _)| known.get(name).is_some_and(|fact| fact.digest == digest))
+        self.bundle.fact_definitions().all(|(name, own)| known.get(name).is_some_and(|fact| fact.digest == own.digest))
     }
 
     /// Asks the selected calls again and tells each that comes out with another verdict. Errors are those of the iterator.

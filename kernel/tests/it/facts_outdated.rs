@@ -119,15 +119,45 @@ fn a_list_that_forgets_its_fact_replaces_every_row() {
     replays(&world);
 }
 
+const DENY_LIST: &str = "form: short
+limits: {strikes: 99}
+tools: [pay, {name: list, category: read, forget: [{fact: flagged}], remember: [{fact: flagged, each: result, key: item, max_age: 1m}]}]
+rules: [{tool: pay, condition: args.to in facts.flagged, decision: deny}, {decision: allow}]";
+
+fn verdicts(world: &mut World) -> [Verdict; 2] {
+    ["A", "B"].map(|to| verdict(world, for_user("ann", pay(to))))
+}
+
+#[test]
+fn a_deny_list_needs_a_recent_unfiltered_look_up_of_the_same_end_user() {
+    let spoilers: [fn(&mut World); 4] = [
+        |world| world.clock += 61_000_000,
+        |world| perform(world, for_user("ann", call("list", r#"{"page":2}"#)), "[]"),
+        |world| perform(world, for_user("bob", call("list", "{}")), "[]"),
+        |world| {
+            erase_all(world, OUTPUT_ROLE);
+            perform(world, for_user("bob", call("list", "{}")), "[]");
+        },
+    ];
+    for (number, spoil) in spoilers.into_iter().enumerate() {
+        let mut world = world_at(13, DENY_LIST);
+        assert_eq!(verdicts(&mut world), [Deny, Deny], "before the first look-up");
+        perform(&mut world, for_user("ann", call("list", "{}")), r#"["A"]"#);
+        world.through_snapshot();
+        assert_eq!(verdicts(&mut world), [Deny, Allow]);
+        spoil(&mut world);
+        assert_eq!(verdicts(&mut world), [Deny, Deny], "{number}");
+        perform(&mut world, for_user("ann", call("list", "{}")), r#"["B"]"#);
+        assert_eq!(verdicts(&mut world), [Allow, Deny], "{number}");
+    }
+}
+
 #[test]
 fn a_deny_list_is_unknown_from_a_bad_refresh_until_a_good_one() {
-    let source = "form: short
-tools: [pay, {name: list, category: read, forget: [{fact: flagged}], remember: [{fact: flagged, each: result, key: item}]}]
-rules: [{tool: pay, condition: args.to in facts.flagged, decision: deny}, {decision: allow}]";
     let list = |user| for_user(user, call("list", "{}"));
-    let verdicts = |world: &mut World| ["A", "B"].map(|to| verdict(world, for_user("ann", pay(to))));
-    for (status, result) in [(Failure, ""), (Success, r#"{"error":"timeout"}"#), (Unknown, "")] {
-        let mut world = world_at(13, &format!("limits: {{strikes: 99}}\n{source}"));
+    let results = [r#"{"error":"timeout"}"#, r#"{"content":[]}"#].map(|result| (Success, result));
+    for (status, result) in results.into_iter().chain([(Failure, ""), (Unknown, "")]) {
+        let mut world = world_at(13, DENY_LIST);
         perform(&mut world, list("ann"), r#"["A"]"#);
         assert_eq!(verdicts(&mut world), [Deny, Allow]);
         start(&mut world, list("ann")).finish(&mut world, status, result);
@@ -260,6 +290,30 @@ fn a_call_that_began_without_facts_does_not_resume_on_them() {
     crate::support::calls::activate_source(&mut world, &source("!(args.id in facts.order)"));
     let decision = request(&mut world, cancel()).decision;
     assert!(decision.verdict == Allow && !decision.codes.contains(&Resumed));
+}
+
+#[test]
+fn a_call_that_began_before_its_tool_had_clauses_leaves_no_stale_row() {
+    let plain = "form: short\ntools: [{name: get_order, remember: [{fact: order, key: result.id}]}, cancel, refund]\n\
+                 rules: [{tool: refund, condition: 'facts.order[\"A1\"]', decision: allow}, {tool: [get_order, cancel], decision: allow}]";
+    let forgetting = plain.replace("cancel, refund]", "{name: cancel, forget: [{fact: order, key: args.id}]}, refund]");
+    for is_suspended in [false, true] {
+        let mut world = world_at(13, plain);
+        let running = start(&mut world, cancel());
+        if is_suspended {
+            running.finish(&mut world, Suspended, "");
+        }
+        crate::support::calls::activate_source(&mut world, &forgetting);
+        look_up(&mut world, PENDING);
+        assert_eq!(verdict(&mut world, refund(5)), Allow);
+        if is_suspended {
+            perform(&mut world, cancel(), "{}")
+        } else {
+            running.finish(&mut world, Success, "{}")
+        };
+        assert_eq!(verdict(&mut world, refund(5)), Deny, "{is_suspended}");
+        replays(&world);
+    }
 }
 
 #[test]

@@ -150,12 +150,14 @@ fn a_modification_exceeds_no_budget_that_its_approver_did_not_see() {
 }
 
 #[test]
-fn an_amount_that_was_lowered_to_fit_needs_a_new_approval_once_it_does_not() {
-    for (lowered, expected) in [("1000", Escalate), ("1000.5", Compute)] {
+fn an_approval_exceeds_a_budget_by_no_more_than_it_showed() {
+    for (lowered, meanwhile, expected) in
+        [("1000", "200", Escalate), ("1000.5", "200", Escalate), ("1000.5", "0", Compute)]
+    {
         let mut world = under(&format!("{DAILY}, exceeded: escalate"));
         let waiting = request(&mut world, refund("ann", "2000")).decision;
         vote(&mut world, &waiting, ApprovalAction::Modify(format!(r#"{{"amount":{lowered}}}"#).into_bytes()));
-        perform(&mut world, refund("ann", "200"), "{}");
+        perform(&mut world, refund("ann", meanwhile), "{}");
         world.through_snapshot();
         assert_eq!(verdict(&mut world, refund("ann", "2000")), expected);
         replays(&world);

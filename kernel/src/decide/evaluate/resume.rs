@@ -149,12 +149,13 @@ fn tried<S: StateRead>(
     if is_denied || (effective == Verdict::Escalate && has_other_facts) || requires_more(&judged.outcome, known) {
         return None;
     }
+    let needs_facts = judged.facts.is_some();
     let facts = judged.facts.unwrap_or_default();
     if effective != Verdict::Deny {
         call.progress.replace_payload(FACTS_ROLE, &facts.to_payload().bytes);
     }
-    // A call that began without facts has no place for them, so their next change would go unnoticed.
-    (known.progress.uses_facts || facts.relied_on.is_empty()).then_some(call)
+    // A call that began without facts has no place for them, so it could neither notice their next change nor change them.
+    (known.progress.uses_facts || !needs_facts).then_some(call)
 }
 
 /// Whether an outcome requires an obligation that the suspended call does not have, with the same parameters.

@@ -51,6 +51,8 @@ record! {
         pub(crate) changed: Seq,
         /// The last entry whose effect on a row is not in `rows`, such as a `forget`. A result that was requested before it may be outdated.
         pub(crate) forgotten: Seq,
+        /// For a list: the look-up that returned all of it, as a row without key and value. Only its end user knows which keys are absent.
+        pub(crate) listing: Option<FactRow>,
     }
 
     /// What a fact says about one key.
@@ -110,6 +112,8 @@ record! {
         /// Digest of the clauses that remember and forget it.
         pub(crate) digest: Hash,
         pub(crate) has_keys: bool,
+        /// Whether a look-up replaces all its rows.
+        pub(crate) is_list: bool,
         pub(crate) since: Seq,
         pub(crate) time: Time,
     }
@@ -191,7 +195,8 @@ impl UserMessage {
 impl FactsRecord {
     /// The entries whose payloads it has text from.
     pub(crate) fn sources(&self) -> BTreeSet<Seq> {
-        let rows = self.tables.iter().flat_map(|table| &table.rows).flat_map(|row| [row.decision, row.entry]);
+        let rows = self.tables.iter().flat_map(|table| table.rows.iter().chain(&table.listing));
+        let rows = rows.flat_map(|row| [row.decision, row.entry]);
         let running = self.tables.iter().flat_map(|table| &table.running);
         let running =
             running.filter(|call| call.key.is_some() || call.change != Change::Forgets).map(|call| call.decision);
