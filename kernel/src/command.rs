@@ -38,7 +38,7 @@ pub use control::ControlCommand;
 pub use conversation::Conversation;
 pub use execution::{Complete, ExecutionCommand, Redeem};
 pub use grant::{GrantCommand, GrantTerms};
-pub use identity::{IdentityCommand, VerifiedToken};
+pub use identity::{IdentityCommand, TokenGrants, VerifiedToken};
 pub use layout::{offered_sources, policy_commands};
 pub(crate) use memory::Items;
 pub use memory::{
@@ -157,10 +157,9 @@ impl Command {
     /// The tenant whose work this is: the caller's, or the token's for an exchange, which a node proposes on that tenant's behalf.
     pub fn charged_tenant(&self) -> &TenantId {
         match &self.body {
-            CommandBody::Identity(asked) => match &**asked {
-                IdentityCommand::ExchangeToken(token) if self.caller.role == Role::Node => &token.tenant,
-                _ => &self.caller.tenant,
-            },
+            CommandBody::Identity(asked) if self.caller.role == Role::Node => {
+                asked.target().unwrap_or(&self.caller.tenant)
+            }
             _ => &self.caller.tenant,
         }
     }

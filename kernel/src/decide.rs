@@ -18,6 +18,7 @@ mod evaluate;
 mod execution;
 mod genesis;
 mod grants;
+pub mod grounds;
 mod holds;
 mod idle_runs;
 mod issuers;
@@ -52,8 +53,8 @@ use crate::{idempotency, rules};
 pub use crate::classes::signed_days;
 pub(crate) use approvals::policy_hash;
 pub use approvals::{
-    DecisionState, counting_votes, decision_state, denial_after_vote, grant_deadline, successor, successor_of_answered,
-    with_conditions,
+    DecisionState, caller_roles, counting_votes, decision_state, denial_after_vote, grant_deadline, has_agreed,
+    held_roles, successor, successor_of_answered, voting_roles, with_conditions,
 };
 pub use budgets::{ChargedCall, Charges, charges};
 pub use check::{CheckAnswer, check};

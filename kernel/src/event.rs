@@ -18,6 +18,7 @@ mod orchestration;
 mod parts;
 mod payload;
 mod payload_reads;
+mod person;
 mod plain;
 mod quota;
 mod recovery;
@@ -54,10 +55,11 @@ pub use orchestration::OrchestrationAdjusted;
 pub use payload::{
     ACCUMULATE_ROLE, ANSWER_ROLE, BUNDLE_ROLE, CONDITIONS_ROLE, CONSTRAINTS_ROLE, CONTEXT_ROLE, DETAIL_ROLE,
     END_USER_ROLE, ENVELOPE_ROLE, FACTS_ROLE, INPUT_ROLE, ITEMS_ROLE, JUSTIFICATION_ROLE, KEY_ROLE, MESSAGE_ROLE,
-    MODIFIED_ROLE, OUTPUT_REDACTED_ROLE, OUTPUT_ROLE, PAYLOAD_ROLES, PayloadIntent, QUERY_ROLE, QUESTION_ROLE,
-    REFUSAL_ROLE, REPLACEMENT_ROLE, SALT_ROLE, STEP_ROLE, VALUE_ROLE,
+    MODIFIED_ROLE, NAME_ROLE, OUTPUT_REDACTED_ROLE, OUTPUT_ROLE, PAYLOAD_ROLES, PayloadIntent, QUERY_ROLE,
+    QUESTION_ROLE, REFUSAL_ROLE, REPLACEMENT_ROLE, SALT_ROLE, STEP_ROLE, VALUE_ROLE,
 };
 pub use payload_reads::PayloadsRead;
+pub use person::{OwnerSet, PersonLinked, PersonNamed, PersonUnlinked};
 pub use quota::{QuotaExceeded, QuotasSet};
 pub use recovery::{EntriesLost, LedgerRestored, OperatorRecovered};
 pub use retention::{HoldPlaced, HoldReleased, RetentionConfigured, RetentionEnded, TenantOffboarded, TenantSwept};
@@ -215,6 +217,10 @@ event_bodies! {
         QuotasSet(QuotasSet),
         QuotaExceeded(QuotaExceeded),
         EntriesLost(EntriesLost),
+        PersonLinked(PersonLinked),
+        PersonUnlinked(PersonUnlinked),
+        PersonNamed(PersonNamed),
+        OwnerSet(OwnerSet),
     }
     others {
         LedgerCreated(LedgerCreated),

@@ -17,12 +17,14 @@ mod expiry;
 mod fact_tables;
 mod facts;
 mod grants;
+pub(crate) mod issuers;
 mod ledger;
 mod memory;
 mod message;
 pub(crate) mod offboarding;
 mod orchestration;
 mod pending_calls;
+pub(crate) mod people;
 mod run;
 mod salted_keys;
 mod scoped;
@@ -114,6 +116,9 @@ pub(crate) fn evolve_read(state: &mut impl StateWrite, at: &EntryFacts, event: &
     signing::consume_authorization(state, tenant, &event.body);
     if matches!(event.body, EventBody::LedgerCreated(_) | EventBody::KernelActivated(_)) {
         ledger::version_began(state, at);
+    }
+    if matches!(&event.body, EventBody::KernelActivated(body) if body.previous < 13 && body.version >= 13) {
+        people::index_all(state);
     }
 }
 

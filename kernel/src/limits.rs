@@ -268,6 +268,24 @@ pub const ISSUERS_MAX: usize = 32;
 pub const TOKEN_ALIASES_MAX: usize = 8;
 /// Most aliases that are remembered for one person.
 pub const PERSON_ALIASES_MAX: usize = 4 * TOKEN_ALIASES_MAX;
+/// Most subjects of one person.
+pub const PERSON_SUBJECTS_MAX: usize = 8;
+/// Most subjects that are remembered for one address or claim.
+pub(crate) const NAME_SUBJECTS_MAX: usize = 16;
+/// Most verified claims of one token that link subjects.
+pub(crate) const TOKEN_LINKS_MAX: usize = 3;
+/// Most bytes of a display name.
+pub const DISPLAY_NAME_BYTES_MAX: usize = 256;
+/// Most ended ownerships and links that a tenant keeps. A call that has waited through more can no longer be approved.
+pub(crate) const FORMER_TIES_MAX: usize = 1_024;
+/// Most aliases of all subjects of a person: those of their tokens, and two spellings of each subject.
+pub(crate) const FORMER_ALIASES_MAX: usize = PERSON_SUBJECTS_MAX * (PERSON_ALIASES_MAX + 2);
+/// Most earlier terms of an issuer whose credentials stay valid.
+pub(crate) const EARLIER_TERMS_MAX: usize = 256;
+/// Most roles whose withdrawal an issuer remembers; with more, all its earlier credentials end.
+pub(crate) const WITHDRAWN_ROLES_MAX: usize = 256;
+/// Most earlier URLs of an issuer.
+pub(crate) const PREVIOUS_URLS_MAX: usize = 8;
 /// Most items in each list of an issuer: subject patterns, required claims, recorded claims and role mappings.
 pub const ISSUER_ITEMS_MAX: usize = 32;
 /// Most claim values that one credential records.

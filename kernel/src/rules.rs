@@ -212,6 +212,11 @@ impl Version {
         self.0 >= 13
     }
 
+    /// Subjects can be linked into people, one switch stops a person, groups give policy roles, and agents do not vote.
+    pub(crate) const fn knows_people(self) -> bool {
+        self.0 >= 13
+    }
+
     /// A restore repeats lost restrictions with an operator's rights.
     pub(crate) const fn lets_restores_operate(self) -> bool {
         self.0 >= 13
@@ -242,6 +247,11 @@ pub fn admits(state: &impl StateRead, body: &CommandBody) -> Result<(), Refusal>
         return Err(Refusal::Malformed { field: "run_id", expected: "1 to 128 letters, digits or . _ : / @ # -" });
     }
     Ok(())
+}
+
+/// Whether the version in force links subjects into people, and accepts [`SignIn`](crate::command::IdentityCommand::SignIn).
+pub fn knows_people(state: &impl StateRead) -> bool {
+    Version::in_force(state).knows_people()
 }
 
 /// The version whose decisions hold. Before there is a ledger it is the first.

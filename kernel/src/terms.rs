@@ -19,6 +19,13 @@ pub mod tenant;
 use crate::codec::{CodecError, Form, Reader, Writer};
 use crate::limits::NAME_BYTES_MAX;
 
+/// An RFC 3339 time with its offset, from 1970 on.
+pub fn rfc_3339(text: &str) -> Option<assent_ledger::ids::Time> {
+    let has_offset = text.ends_with(['Z', 'z']) || text.get(11..).is_some_and(|time| time.contains(['+', '-']));
+    let micros = crate::calendar::Zone::default().timestamp(text).filter(|_| has_offset)?;
+    u64::try_from(micros).ok().map(assent_ledger::ids::Time)
+}
+
 /// One of a fixed list of names, as entries, policies and the wire have them.
 pub trait Word: Copy + 'static {
     /// Its name.

@@ -30,6 +30,7 @@ pub mod saved;
 pub mod seal;
 pub mod set_hash;
 pub mod signing;
+pub mod subject;
 pub mod tlog_proof;
 pub mod token;
 pub mod tree;

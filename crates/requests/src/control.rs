@@ -78,8 +78,10 @@ impl Ask for v1::ActivateKernelVersionRequest {
 
 impl Ask for v1::EnablePrincipalRequest {
     fn ask(self) -> CommandParts {
-        let command =
-            ControlCommand::EnablePrincipal { tenant: tenant("tenant", &self.tenant)?, subject: self.subject };
+        let command = ControlCommand::EnablePrincipal {
+            tenant: tenant("tenant", &self.tenant)?,
+            subject: assent_ledger::subject::as_written(&self.subject),
+        };
         asked(&self.request_id, command)
     }
 }

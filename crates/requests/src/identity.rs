@@ -1,7 +1,9 @@
-//! Trusted issuers, and credentials that expire.
+//! People, trusted issuers, and credentials that expire.
 
 use assent_kernel::command::{CommandBody, IdentityCommand, Issuer, NewCredential, Role, RoleMapping};
+use assent_kernel::terms::issuer::{IssuerOptions, PolicyRoleMapping};
 use assent_ledger::ids::Time;
+use assent_ledger::subject::as_written;
 use assent_proto::v1;
 
 use crate::field::{hash, request_id, shown, tenant, text_opt, wrong};
@@ -16,8 +18,8 @@ fn parts(id: &str, command: IdentityCommand) -> CommandParts {
 }
 
 fn expires(text: &str) -> Result<Time, Malformed> {
-    let right = "a time such as 2030-01-02T03:04:05.000000Z";
-    Time::parse(text.as_bytes()).ok_or_else(|| wrong("expires", format_args!("is {}", shown(text)), right))
+    let right = "a time such as 2030-01-02T03:04:05Z";
+    assent_kernel::terms::rfc_3339(text).ok_or_else(|| wrong("expires", format_args!("is {}", shown(text)), right))
 }
 
 /// An issuer's terms, with the defaults filled in.
@@ -46,8 +48,25 @@ fn issuer(message: v1::Issuer) -> Result<Issuer, Malformed> {
     })
 }
 
+fn options(message: &v1::Issuer) -> IssuerOptions {
+    let mapping =
+        |one: &v1::RoleMapping| PolicyRoleMapping::new(one.role.clone(), one.claim.clone(), one.value.clone());
+    let mut options = IssuerOptions::default();
+    options.policy_roles = message.policy_roles.iter().map(mapping).collect();
+    options.audience_claim = Some(message.audience_claim.clone()).filter(|claim| claim != "aud").unwrap_or_default();
+    (options.userinfo, options.link_by_email) = (message.userinfo, message.link_by_email);
+    options.previous_urls.clone_from(&message.previous_urls);
+    options
+}
+
 /// An issuer's terms as the API returns them.
 pub fn issuer_message(issuer: Issuer) -> v1::Issuer {
+    issuer_message_with(issuer, IssuerOptions::default())
+}
+
+/// The same with its options.
+pub fn issuer_message_with(issuer: Issuer, options: IssuerOptions) -> v1::Issuer {
+    let policy_role = |PolicyRoleMapping { role, claim, value, .. }| v1::RoleMapping { role, claim, value };
     let mapping = |RoleMapping { role, claim, value }| v1::RoleMapping { role: role.to_string(), claim, value };
     let required = |(claim, value)| v1::ClaimCondition { claim, value };
     v1::Issuer {
@@ -68,14 +87,23 @@ pub fn issuer_message(issuer: Issuer) -> v1::Issuer {
         outlive_token: issuer.outlive_token,
         credentials_max: issuer.credentials_max,
         trusted_email_claim: issuer.trusted_email_claim,
+        policy_roles: options.policy_roles.into_iter().map(policy_role).collect(),
+        audience_claim: options.audience_claim,
+        userinfo: options.userinfo,
+        link_by_email: options.link_by_email,
+        previous_urls: options.previous_urls,
     }
 }
 
 impl Ask for v1::SetIssuerRequest {
     fn ask(self) -> CommandParts {
         let message = self.issuer.ok_or_else(|| wrong("issuer", "is missing", "the issuer's terms"))?;
-        let (tenant, issuer) = (tenant("tenant", &self.tenant)?, Box::new(issuer(message)?));
-        parts(&self.request_id, IdentityCommand::SetIssuer { tenant, issuer })
+        let (tenant, options, issuer) =
+            (tenant("tenant", &self.tenant)?, options(&message), Box::new(issuer(message)?));
+        if options == IssuerOptions::default() {
+            return parts(&self.request_id, IdentityCommand::SetIssuer { tenant, issuer });
+        }
+        parts(&self.request_id, IdentityCommand::SetIssuerWithOptions { tenant, issuer, options })
     }
 }
 
@@ -93,7 +121,7 @@ impl Ask for v1::RegisterExpiringCredentialRequest {
             name: self.name,
             token_hash: hash("token_hash", &self.token_hash)?,
             role: role(&self.role)?,
-            subject: text_opt(self.subject),
+            subject: text_opt(as_written(&self.subject)),
         };
         parts(&self.request_id, IdentityCommand::RegisterExpiring { credential, expires: expires(&self.expires)? })
     }
@@ -103,5 +131,33 @@ impl Ask for v1::ExpireCredentialRequest {
     fn ask(self) -> CommandParts {
         let (tenant, expires) = (tenant("tenant", &self.tenant)?, expires(&self.expires)?);
         parts(&self.request_id, IdentityCommand::ExpireCredential { tenant, name: self.name, expires })
+    }
+}
+
+impl Ask for v1::LinkSubjectsRequest {
+    fn ask(self) -> CommandParts {
+        let (tenant, subject) = (tenant("tenant", &self.tenant)?, as_written(&self.subject));
+        parts(&self.request_id, IdentityCommand::Link { tenant, subject, other: as_written(&self.other) })
+    }
+}
+
+impl Ask for v1::UnlinkSubjectRequest {
+    fn ask(self) -> CommandParts {
+        let (tenant, subject) = (tenant("tenant", &self.tenant)?, as_written(&self.subject));
+        parts(&self.request_id, IdentityCommand::Unlink { tenant, subject })
+    }
+}
+
+impl Ask for v1::NamePersonRequest {
+    fn ask(self) -> CommandParts {
+        let (tenant, subject) = (tenant("tenant", &self.tenant)?, as_written(&self.subject));
+        parts(&self.request_id, IdentityCommand::NamePerson { tenant, subject, name: self.display_name.trim().into() })
+    }
+}
+
+impl Ask for v1::SetOwnerRequest {
+    fn ask(self) -> CommandParts {
+        let (tenant, subject) = (tenant("tenant", &self.tenant)?, as_written(&self.subject));
+        parts(&self.request_id, IdentityCommand::SetOwner { tenant, subject, owner: text_opt(as_written(&self.owner)) })
     }
 }

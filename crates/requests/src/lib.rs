@@ -22,7 +22,7 @@ mod token;
 
 pub use envelope::{ToolRequestEnvelope, differing_claim};
 pub use execution::{RedeemEvaluated, decisions_seq};
-pub use identity::issuer_message;
+pub use identity::{issuer_message, issuer_message_with};
 pub use quotas::quota_infos;
 pub use registry::{created, endorsement, role};
 pub use signing::vote_terms;

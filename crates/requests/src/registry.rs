@@ -4,6 +4,7 @@ use assent_kernel::command::{CommandBody, NewCredential, NewTenant, OfferedSourc
 use assent_ledger::json::{self, Value};
 use assent_ledger::limits::LEAF_BYTES_MAX;
 use assent_ledger::seal::{BodyError, KeyEndorsed, KeyRetired, LedgerCreated};
+use assent_ledger::subject::as_written;
 use assent_proto::v1;
 
 use crate::field::{hash, request_id, shown, tenant, text_opt, wrong};
@@ -25,8 +26,8 @@ impl Ask for v1::RegisterPrincipalRequest {
     fn ask(self) -> CommandParts {
         let body = CommandBody::RegisterPrincipal {
             tenant: tenant("tenant", &self.tenant)?,
-            subject: self.subject,
-            owner: text_opt(self.owner),
+            subject: as_written(&self.subject),
+            owner: text_opt(as_written(&self.owner)),
         };
         Ok((request_id(&self.request_id)?, body))
     }
@@ -34,7 +35,10 @@ impl Ask for v1::RegisterPrincipalRequest {
 
 impl Ask for v1::DisablePrincipalRequest {
     fn ask(self) -> CommandParts {
-        let body = CommandBody::DisablePrincipal { tenant: tenant("tenant", &self.tenant)?, subject: self.subject };
+        let body = CommandBody::DisablePrincipal {
+            tenant: tenant("tenant", &self.tenant)?,
+            subject: as_written(&self.subject),
+        };
         Ok((request_id(&self.request_id)?, body))
     }
 }
@@ -46,7 +50,7 @@ impl Ask for v1::RegisterCredentialRequest {
             name: self.name,
             token_hash: hash("token_hash", &self.token_hash)?,
             role: role(&self.role)?,
-            subject: text_opt(self.subject),
+            subject: text_opt(as_written(&self.subject)),
         };
         Ok((request_id(&self.request_id)?, CommandBody::RegisterCredential(Box::new(new))))
     }
@@ -54,7 +58,7 @@ impl Ask for v1::RegisterCredentialRequest {
 
 /// A role that a credential can have.
 pub fn role(text: &str) -> Result<Role, Malformed> {
-    let right = "agent, tenant-admin, approver, auditor, monitor, reporter or operator";
+    let right = "agent, tenant-admin, approver, auditor, monitor, reporter, reviewer or operator";
     let wrong = || wrong("role", format_args!("is {}", shown(text)), right);
     // The nodes' own commands never come over this wire.
     Role::from_name(text).filter(|role| *role != Role::Node).ok_or_else(wrong)

@@ -2,13 +2,17 @@
 
 use std::sync::Arc;
 
+use assent_ledger::subject::reviewer_role;
+
 use super::error::{BundleErrorKind, Diagnostics};
-use super::fields::{Fields, boolean, count, names};
+use super::fields::{Fields, boolean, count, name, names};
 use super::limits::{APPROVAL_ITEMS_MAX, APPROVAL_SECONDS_MAX, APPROVERS_MAX};
 use super::outcome::ApprovalNeed;
 use super::source::Node;
+use crate::limits::NAME_BYTES_MAX;
 
-const KNOWN: [&str; 7] = ["role", "roles", "required", "expires_seconds", "expiresSeconds", "fields", "modifiable"];
+const KNOWN: [&str; 8] =
+    ["role", "roles", "reviewer", "required", "expires_seconds", "expiresSeconds", "fields", "modifiable"];
 
 impl ApprovalNeed {
     /// Reads the mapping under `approval`.
@@ -20,6 +24,10 @@ impl ApprovalNeed {
     pub(super) fn read_of_rule(node: &Node, d: &mut Diagnostics) -> Option<(ApprovalNeed, Option<bool>)> {
         let fields = Fields::open(node, "approval", &[&KNOWN[..], &["signed"]].concat(), &[], d)?;
         let signed = fields.get("signed").and_then(|node| boolean(node, "signed", d));
+        if signed == Some(true) && fields.get("reviewer").is_some() {
+            let message = "a reviewer cannot sign its vote";
+            d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "remove `reviewer` or `signed`");
+        }
         Some((Self::of_fields(node, &fields, d)?, signed))
     }
 
@@ -31,15 +39,19 @@ impl ApprovalNeed {
             list.dedup();
             list
         };
-        let roles = fields.any(&["role", "roles"], d).map(|node| sorted(node, "role", d)).unwrap_or_default();
+        let mut roles = fields.any(&["role", "roles"], d).map(|node| sorted(node, "role", d)).unwrap_or_default();
         let open = fields.any(&["fields", "modifiable"], d).map(|node| sorted(node, "fields", d)).unwrap_or_default();
-        let required = fields.get("required").map(|node| positive(node, "required", APPROVERS_MAX, d));
+        let reviewer = fields.since(13, "reviewer", d).map(|node| read_reviewer(node, d));
+        let required = fields.get("required").map(|node| match reviewer {
+            Some(_) => u32::try_from(count(node, "required", APPROVERS_MAX - 1, d)?).ok(),
+            None => positive(node, "required", APPROVERS_MAX, d),
+        });
         let expires = fields.any(&["expires_seconds", "expiresSeconds"], d);
         let expires = expires.map(|node| positive(node, "expires_seconds", APPROVAL_SECONDS_MAX, d));
-        let least = u32::try_from(roles.len()).unwrap_or(u32::MAX).max(1);
+        let least = u32::try_from(roles.len()).unwrap_or(u32::MAX);
         let required = match required {
             Some(required) => required?,
-            None => least,
+            None => least.max(1),
         };
         if required < least {
             let message = format!("{required} approvers cannot cover {least} roles");
@@ -49,8 +61,22 @@ impl ApprovalNeed {
             Some(seconds) => seconds?,
             None => ApprovalNeed::EXPIRES_SECONDS_DEFAULT,
         };
+        if let Some(role) = reviewer {
+            roles.push(role?);
+            roles.sort();
+        }
         Some(ApprovalNeed { roles, required, expires_seconds, fields: open })
     }
+}
+
+/// The role of the reviewer whose subject is given.
+fn read_reviewer(node: &Node, d: &mut Diagnostics) -> Option<Arc<str>> {
+    let role = reviewer_role(&name(node, "reviewer", d)?);
+    if role.len() > NAME_BYTES_MAX {
+        let most = NAME_BYTES_MAX - reviewer_role("").len();
+        d.error(node.at, BundleErrorKind::TooLarge, format!("a reviewer's subject may have at most {most} bytes"));
+    }
+    Some(role.into())
 }
 
 /// A whole number from 1 to `max`.

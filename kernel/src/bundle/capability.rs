@@ -31,6 +31,8 @@ pub(super) struct Principals {
 struct Principal {
     pattern: SubjectPattern,
     owner: Option<Arc<str>>,
+    /// The roles that an issuer's groups are meant to give.
+    group_roles: Vec<Arc<str>>,
     roles: Vec<Arc<str>>,
     capabilities: Vec<Capability>,
 }
@@ -160,10 +162,21 @@ impl<'a> CapabilityView<'a> {
     }
 }
 
+/// An owner's name, as its provider writes it.
+fn read_owner(node: &Node, d: &mut Diagnostics) -> Option<Arc<str>> {
+    let written = text(node, "owner", d)?;
+    let owner = assent_ledger::subject::as_written(written);
+    if owner == written || owner.len() > crate::limits::SUBJECT_BYTES_MAX {
+        return name(node, "owner", d);
+    }
+    d.needs_version(13);
+    Some(owner.into())
+}
+
 impl Principals {
     /// Reads one item of `principals`.
     pub(super) fn read(&mut self, node: &Node, patterns: &mut Patterns, d: &mut Diagnostics) {
-        let known = ["subject", "description", "owner", "roles", "capabilities"];
+        let known = ["subject", "description", "owner", "roles", "group_roles", "capabilities"];
         let Some(fields) = Fields::open(node, "a principal", &known, &["budgets", "rates"], d) else {
             return;
         };
@@ -171,7 +184,9 @@ impl Principals {
             text(node, "description", d);
         }
         let pattern = fields.required("subject", d).and_then(|node| SubjectPattern::read(node, d));
-        let owner = fields.get("owner").and_then(|node| name(node, "owner", d));
+        let owner = fields.get("owner").and_then(|node| read_owner(node, d));
+        let group_roles = fields.since(13, "group_roles", d).map(|node| names(node, "group_roles", ITEMS_MAX, d));
+        let group_roles = group_roles.into_iter().flatten().map(|(_, role)| role).collect();
         let mut roles: Vec<Arc<str>> = match fields.get("roles") {
             Some(node) => names(node, "roles", ITEMS_MAX, d).into_iter().map(|(_, role)| role).collect(),
             None => Vec::new(),
@@ -181,7 +196,7 @@ impl Principals {
         let items = fields.items("capabilities", CAPABILITIES_MAX, d);
         let capabilities = items.iter().filter_map(|item| Capability::read(item, patterns, d)).collect();
         let Some(pattern) = pattern else { return };
-        let principal = Principal { pattern: pattern.clone(), owner, roles, capabilities };
+        let principal = Principal { pattern: pattern.clone(), owner, group_roles, roles, capabilities };
         let before = match pattern {
             SubjectPattern::Exact(exact) => self.exact.insert(exact, principal),
             SubjectPattern::Prefix(prefix) => self.prefixes.entry(prefix.len()).or_default().insert(prefix, principal),
@@ -257,7 +272,17 @@ impl Principals {
     /// Whether anybody has a role.
     pub(super) fn has_role(&self, role: &str) -> bool {
         let mut all = self.exact.values().chain(self.prefixes.values().flat_map(BTreeMap::values));
-        all.any(|principal| principal.roles.iter().any(|held| **held == *role))
+        all.any(|principal| principal.roles.iter().chain(&principal.group_roles).any(|held| **held == *role))
+    }
+
+    pub(super) fn has_group_role(&self, subject: &str, role: &str) -> bool {
+        self.of(subject).any(|principal| principal.group_roles.iter().any(|listed| **listed == *role))
+    }
+
+    /// The patterns that name an owner.
+    pub(super) fn owned_patterns(&self) -> impl Iterator<Item = String> {
+        let all = self.exact.values().chain(self.prefixes.values().flat_map(BTreeMap::values));
+        all.filter(|principal| principal.owner.is_some()).map(|principal| principal.pattern.written())
     }
 
     /// Every capability there is, for lint and for comparing bundles.

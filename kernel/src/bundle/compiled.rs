@@ -192,6 +192,16 @@ impl CompiledBundle {
         self.principals.roles(subject)
     }
 
+    /// Whether it expects an issuer's groups to give a subject a role.
+    pub(crate) fn has_group_role(&self, subject: &str, role: &str) -> bool {
+        self.principals.has_group_role(subject, role)
+    }
+
+    /// The subject patterns for which it names an owner.
+    pub(crate) fn owned_patterns(&self) -> impl Iterator<Item = String> {
+        self.principals.owned_patterns()
+    }
+
     /// The budgets, in the order written.
     pub fn budgets(&self) -> &[Budget] {
         &self.budgets

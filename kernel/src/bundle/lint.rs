@@ -106,10 +106,12 @@ fn rule_arguments(rule: &Rule, tools: &[&Tool], d: &mut Diagnostics) {
 
 /// Approvers have the role `approver` by their credential, and every other one from the bundle.
 fn approvers(bundle: &CompiledBundle, rule: &Rule, d: &mut Diagnostics) {
-    let held = |role: &str| role == "approver" || bundle.principals.has_role(role);
+    let held = |role: &str| {
+        role == "approver" || assent_ledger::subject::reviewer_of(role).is_some() || bundle.principals.has_role(role)
+    };
     if let Some(role) = rule.approval.roles.iter().find(|role| !held(role)) {
         let message = format!(
-            "`{}` needs approval by a `{role}`, but no principal has that role; assign it under principals, or require an approver",
+            "`{}` needs approval by a `{role}`, but no principal has that role; list it under principals in `roles`, or in `group_roles` if an issuer gives it, or require an approver",
             rule.id
         );
         d.lint(rule.at, LintKind::RoleWithoutHolder, message);

@@ -60,6 +60,7 @@ mod sieve;
 mod signatures;
 mod source;
 mod spelling;
+mod summary;
 mod taint_sources;
 mod tool;
 mod undeclared;

@@ -78,9 +78,9 @@ pub struct ShadowVote {
 /// Who has to agree to a call before it may run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ApprovalNeed {
-    /// Roles of which each must be held by one of those who agree; sorted. Empty: any approver.
+    /// Roles of which each must be held by one of those who agree; sorted. Empty, or only [those of reviewers](assent_ledger::subject::reviewer_role): any approver.
     pub roles: Vec<Arc<str>>,
-    /// How many different people have to agree, at least 1.
+    /// How many different people have to agree; 0 only with an automated reviewer.
     pub required: u32,
     /// After how many seconds the request lapses.
     pub expires_seconds: u32,
@@ -95,6 +95,11 @@ impl ApprovalNeed {
     /// The only item of `fields` when no argument may be changed, because an empty list means any. No bundle can use this name.
     pub const NO_FIELDS: &'static str = "(none)";
 
+    /// How many of the roles are those of automated reviewers.
+    pub(crate) fn reviewers(&self) -> u32 {
+        self.roles.iter().map(|role| u32::from(assent_ledger::subject::reviewer_of(role).is_some())).sum()
+    }
+
     /// What satisfies both: all roles, the larger number of people, the shorter time, the arguments that both leave open.
     pub fn and(self, other: ApprovalNeed) -> ApprovalNeed {
         self.merge(other, true)
@@ -105,7 +110,7 @@ impl ApprovalNeed {
         self.roles.extend(other.roles);
         self.roles.sort();
         self.roles.dedup();
-        let roles = u32::try_from(self.roles.len()).unwrap_or(u32::MAX);
+        let roles = u32::try_from(self.roles.len()).unwrap_or(u32::MAX) - self.reviewers();
         self.required = self.required.max(other.required).max(roles);
         self.expires_seconds = self.expires_seconds.min(other.expires_seconds);
         if self.fields.is_empty() {

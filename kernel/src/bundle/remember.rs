@@ -268,7 +268,10 @@ impl BundleFacts {
                 d.error(clause.at, BundleErrorKind::InvalidValue, message);
             }
             table.include(b"remember", tool, &clause.written);
-            table.is_list |= tool.replaces(&clause.fact);
+            if tool.replaces(&clause.fact) {
+                table.is_list = true;
+                table.include(b"list", tool, &[]);
+            }
             table.clauses += 1;
             table.has_values |= !matches!(clause.value, Remembered::Presence);
             if clause.is_lookup(tool) && table.sources.last() != Some(&tool.name) {

@@ -251,9 +251,10 @@ impl Tool {
 
     /// Reads one item of `tools`.
     pub(super) fn read(node: &Node, patterns: &mut Patterns, d: &mut Diagnostics) -> Option<Tool> {
-        const KNOWN: [&str; 20] = [
+        const KNOWN: [&str; 21] = [
             "name",
             "description",
+            "summary",
             "class",
             "action",
             "actions",
@@ -274,9 +275,7 @@ impl Tool {
             "usage",
         ];
         let fields = Fields::open(node, "a tool", &KNOWN, &[], d)?;
-        if let Some(node) = fields.get("description") {
-            text(node, "description", d);
-        }
+        fields.get("description").into_iter().for_each(|node| _ = text(node, "description", d));
         let tool_name = fields.required("name", d).and_then(|node| name(node, "a tool's name", d));
         let class = fields.required("class", d).and_then(|node| name(node, "a tool's class", d));
         let actions: Vec<Arc<str>> = match fields.any(&["action", "actions"], d) {
@@ -318,6 +317,7 @@ impl Tool {
             contracts: Vec::new(),
             charged: (Vec::new(), Vec::new()),
         };
+        fields.since(13, "summary", d).into_iter().for_each(|node| super::summary::check(node, &tool, d));
         (tool.schema_hash, tool.spellings) = (tool.hash_schema(), tool.collect_spellings());
         Some(tool)
     }

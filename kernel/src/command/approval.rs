@@ -6,7 +6,7 @@ use crate::limits::{CONDITION_BYTES_MAX, CONDITIONS_MAX, NAME_BYTES_MAX};
 use crate::refusal::Refusal;
 
 part! {
-    /// A person's answer. Approver, or an agent's or admin's credential whose subject the bundle names as an approver.
+    /// A person's answer. It counts from an approver, from an admin with a role that it asks for, and from a reviewer that it names.
     #[derive(Clone, PartialEq, Eq)]
     pub struct ApprovalCommand {
         /// The approval.

@@ -93,7 +93,7 @@ commands! {
         /// Records that a cosigned span is in WORM storage.
         16 "anchored" [Node] Anchored(Box<AnchoredSpan>);
         /// Answers for a call that waits for people; whether this person may is decided and recorded.
-        24 "resolve-approval" [Approver, TenantAdmin, Agent] Approval(Box<ApprovalCommand>);
+        24 "resolve-approval" [Approver, TenantAdmin, Agent, Reviewer] Approval(Box<ApprovalCommand>);
         /// Says how risky or busy a run, a subject or the tenant is.
         28 "report-signal" [Reporter] Signal(Box<ReportSignal>);
         /// Makes an entry of what has ended: unredeemed decisions, approvals, leases, memory.
@@ -266,6 +266,8 @@ impl CommandBody {
             }
             CommandBody::Execution(asked) if asked.outcome() == Some(Completion::Suspended) => return 13,
             CommandBody::Run(asked) if asked.records_user_input() => return 13,
+            CommandBody::RegisterCredential(new) if new.role == Role::Reviewer => return 13,
+            CommandBody::Identity(asked) if asked.names_reviewer() => return 13,
             _ => {}
         }
         if let CommandBody::Control(control) = self

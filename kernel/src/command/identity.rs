@@ -1,22 +1,23 @@
-//! Commands for trusted issuers and for credentials that expire.
+//! Commands for people, trusted issuers and for credentials that expire.
 
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId, Time};
 
-use super::body::NewCredential;
+use super::body::{CommandBody, NewCredential};
 use super::field::{FieldRule, Name, Subject, is_name, part};
 use super::rows::commands;
-use crate::codec::{List, Pair, Plain, Text};
+use crate::codec::{Bytes, List, Pair, Plain, Text};
 use crate::limits::{
-    CLAIM_BYTES_MAX, CLAIM_VALUES_MAX, CLAIMS_BYTES_MAX, EXCHANGED_PER_SUBJECT_MAX, EXCHANGED_SECONDS_MAX,
-    ISSUER_ITEMS_MAX, NAME_BYTES_MAX, TEXT_BYTES_MAX, TOKEN_ALIASES_MAX,
+    CLAIM_BYTES_MAX, CLAIM_VALUES_MAX, CLAIMS_BYTES_MAX, DISPLAY_NAME_BYTES_MAX, EXCHANGED_PER_SUBJECT_MAX,
+    EXCHANGED_SECONDS_MAX, ISSUER_ITEMS_MAX, NAME_BYTES_MAX, PREVIOUS_URLS_MAX, TEXT_BYTES_MAX, TOKEN_ALIASES_MAX,
+    TOKEN_LINKS_MAX,
 };
 use crate::refusal::Refusal;
-use crate::terms::issuer::{Issuer, RoleMapping};
+use crate::terms::issuer::{Issuer, IssuerOptions, PolicyRoleMapping, RoleMapping};
 use crate::terms::role::Role;
 
 commands! {
-    /// A command about issuers or expiring credentials.
+    /// A command about people, issuers or expiring credentials.
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub enum IdentityCommand {
         /// Trusts an issuer, or replaces the issuer of the same name.
@@ -51,6 +52,104 @@ commands! {
             /// The time from which it is refused.
             expires: Time,
         };
+        /// Trusts an issuer on terms that need kernel version 13.
+        74 "set-issuer-with-options" since 13 [Operator, TenantAdmin] SetIssuerWithOptions {
+            /// The tenant.
+            tenant: TenantId,
+            /// The issuer.
+            issuer: Box<Issuer>,
+            /// Its options.
+            options: IssuerOptions,
+        };
+        /// Issues a short-lived credential, and records what the token proves about its person.
+        75 "sign-in" since 13 [Node] SignIn {
+            /// The token.
+            token: VerifiedToken,
+            /// What it gives besides the credential.
+            grants: TokenGrants,
+        };
+        /// Records that two subjects are one person.
+        76 "link-subjects" since 13 [Operator, TenantAdmin] Link {
+            /// The tenant.
+            tenant: TenantId,
+            /// One subject.
+            subject: String as Subject,
+            /// The other.
+            other: String as Subject,
+        };
+        /// Separates a subject from its person.
+        77 "unlink-subject" since 13 [Operator, TenantAdmin] Unlink {
+            /// The tenant.
+            tenant: TenantId,
+            /// The subject.
+            subject: String as Subject,
+        };
+        /// Sets a person's display name. A node proposes the one in a token.
+        78 "name-person" since 13 [Operator, TenantAdmin, Node] NamePerson {
+            /// The tenant.
+            tenant: TenantId,
+            /// One of the person's subjects.
+            subject: String as Subject,
+            /// The name; a payload of the entry.
+            name: Vec<u8> as Bytes<TEXT_BYTES_MAX>,
+        };
+        /// Changes a principal's owner.
+        79 "set-owner" since 13 [Operator, TenantAdmin] SetOwner {
+            /// The tenant.
+            tenant: TenantId,
+            /// The principal.
+            subject: String as Subject,
+            /// The new owner, if any.
+            owner: Option<String> as Subject,
+        };
+    }
+}
+
+impl IdentityCommand {
+    /// The token, if the command exchanges one.
+    pub const fn token(&self) -> Option<&VerifiedToken> {
+        match self {
+            IdentityCommand::ExchangeToken(token) | IdentityCommand::SignIn { token, .. } => Some(token),
+            _ => None,
+        }
+    }
+
+    /// Whether it names the role of a reviewer, which programs without kernel version 13 cannot read.
+    pub(super) fn names_reviewer(&self) -> bool {
+        match self {
+            IdentityCommand::SetIssuer { issuer, .. } => issuer.roles.iter().any(|it| it.role == Role::Reviewer),
+            IdentityCommand::RegisterExpiring { credential, .. } => credential.role == Role::Reviewer,
+            other => other.token().is_some_and(|token| token.role == Role::Reviewer),
+        }
+    }
+}
+
+impl From<IdentityCommand> for CommandBody {
+    fn from(command: IdentityCommand) -> CommandBody {
+        CommandBody::Identity(Box::new(command))
+    }
+}
+
+part! {
+    /// What a verified token gives besides its credential.
+    #[derive(Debug, Clone, PartialEq, Eq, Default)]
+    #[non_exhaustive]
+    pub struct TokenGrants {
+        /// Digests of verified claims. Subjects that show the same one are one person.
+        pub links: Vec<Hash> as List<Plain, TOKEN_LINKS_MAX>,
+        /// The policy roles that its claims are mapped to.
+        pub policy_roles: Vec<String> as List<Name, ISSUER_ITEMS_MAX>,
+    }
+}
+
+impl TokenGrants {
+    /// Sorts both lists, and removes repetitions.
+    pub fn new(mut links: Vec<Hash>, mut policy_roles: Vec<String>) -> TokenGrants {
+        links.sort_unstable();
+        links.dedup();
+        policy_roles.sort_unstable();
+        policy_roles.dedup();
+        TokenGrants { links, policy_roles }
     }
 }
 
@@ -114,13 +213,41 @@ fn check_token(token: &VerifiedToken) -> Result<(), Refusal> {
     require(token.token_expires <= Time::MAX, "the token's exp", "before the year 10000")
 }
 
+/// A display name.
+impl FieldRule<Vec<u8>> for Bytes<TEXT_BYTES_MAX> {
+    fn check(name: &Vec<u8>, _: &'static str) -> Result<(), Refusal> {
+        let is_name = |name: &str| !name.trim().is_empty() && !name.contains(char::is_control);
+        let holds = name.len() <= DISPLAY_NAME_BYTES_MAX && core::str::from_utf8(name).is_ok_and(is_name);
+        require(holds, "display_name", "1 to 256 bytes of text without control characters")
+    }
+}
+
+fn is_url(url: &str) -> bool {
+    is_text(url) && ["https://", "http://", "spiffe://"].iter().any(|scheme| url.starts_with(scheme))
+}
+
+fn is_mapping(claim: &str, value: &str) -> bool {
+    (claim.is_empty() && value.is_empty()) || (is_text(claim) && is_pattern(value))
+}
+
+impl FieldRule<IssuerOptions> for Plain {
+    fn check(options: &IssuerOptions, _: &'static str) -> Result<(), Refusal> {
+        let fits = |it: &PolicyRoleMapping| is_name(&it.role, NAME_BYTES_MAX) && is_mapping(&it.claim, &it.value);
+        let holds = options.policy_roles.len() <= ISSUER_ITEMS_MAX && options.policy_roles.iter().all(fits);
+        require(holds, "policy_roles", "at most 32 role names, each with both a claim and a pattern or with neither")?;
+        require(is_line(&options.audience_claim), "audience_claim", "at most 256 bytes, without control characters")?;
+        let urls = &options.previous_urls;
+        let holds = urls.len() <= PREVIOUS_URLS_MAX && urls.iter().all(|url| is_url(url));
+        require(holds, "previous_urls", "at most 8 https, http or spiffe URLs")
+    }
+}
+
 impl FieldRule<Issuer> for Plain {
     fn check(issuer: &Issuer, _: &'static str) -> Result<(), Refusal> {
         const TEXT: &str = "1 to 256 bytes, without control characters";
         let Issuer { subjects, required_claims: required, recorded_claims: recorded, roles, .. } = issuer;
         Name::check(&issuer.name, "name")?;
-        let has_scheme = ["https://", "http://", "spiffe://"].iter().any(|scheme| issuer.url.starts_with(scheme));
-        require(is_text(&issuer.url) && has_scheme, "url", "an https, http or spiffe URL of at most 256 bytes")?;
+        require(is_url(&issuer.url), "url", "an https, http or spiffe URL of at most 256 bytes")?;
         require(is_text(&issuer.audience), "audience", TEXT)?;
         require(is_text(&issuer.subject_claim), "subject_claim", TEXT)?;
         require(is_line(&issuer.trusted_email_claim), "trusted_email_claim", TEXT)?;
@@ -136,9 +263,7 @@ impl FieldRule<Issuer> for Plain {
             |(name, claim): &(String, String)| is_name(name, NAME_BYTES_MAX) && is_text(claim) && is_unique(name);
         let expected = "at most 32 claims, each with a unique name of letters, digits or . _ : / @ # -";
         require(recorded.len() <= ISSUER_ITEMS_MAX && recorded.iter().all(fits), "recorded_claims", expected)?;
-        let fits = |RoleMapping { claim, value, .. }: &RoleMapping| {
-            (claim.is_empty() && value.is_empty()) || (is_text(claim) && is_pattern(value))
-        };
+        let fits = |RoleMapping { claim, value, .. }: &RoleMapping| is_mapping(claim, value);
         let holds = (1..=ISSUER_ITEMS_MAX).contains(&roles.len()) && roles.iter().all(fits);
         require(holds, "roles", "1 to 32 roles, each with both a claim and a pattern or with neither")?;
         require((1..=EXCHANGED_SECONDS_MAX).contains(&issuer.lifetime_seconds), "lifetime_seconds", "1 to 86400")?;

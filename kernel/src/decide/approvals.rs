@@ -27,6 +27,7 @@ use crate::state::{Record, StateKey, StateRead};
 
 pub(super) use conditions::are_met;
 pub use consent::{counting_votes, grant_deadline};
+pub use eligibility::{caller_roles, has_agreed, held_roles, voting_roles};
 pub(super) use open::{attach, held, wait_in};
 pub(super) use policy_change::is_forbidding;
 pub(super) use questions::answer;

@@ -44,7 +44,7 @@ fn check_credential(state: &impl StateRead, caller: &Caller, now: Time) -> Resul
         Some(Record::Credential(known))
             if !known.revoked && known.role == caller.role && known.subject == caller.subject =>
         {
-            Lapse::of(state, &caller.tenant, name.token_hash, || now)
+            Lapse::of_credential(state, known, name.token_hash, || now)
                 .map_or(Ok(()), |_| Err(Refusal::CredentialNotValid))
         }
         _ => Err(Refusal::CredentialNotValid),

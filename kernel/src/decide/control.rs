@@ -10,8 +10,8 @@ use super::{credentials, holds, policy, signers};
 use crate::command::{ControlCommand, KillTarget, PayloadReadCount, TenantSettings};
 use crate::event::{
     EntriesLost, Event, EventBody, JUSTIFICATION_ROLE, KernelActivated, KillSwitchSet, LedgerRestored,
-    OperatorRecovered, PayloadErased, PayloadIntent, PayloadsRead, PrincipalEnabled, RetentionSet, StorageChecked,
-    TenantConfigured, TenantDisabled,
+    OperatorRecovered, PayloadErased, PayloadIntent, PayloadsRead, RetentionSet, StorageChecked, TenantConfigured,
+    TenantDisabled,
 };
 use crate::limits::{KERNEL_VERSION, KERNEL_VERSIONS};
 use crate::reason::ReasonCode;
@@ -43,7 +43,7 @@ pub(super) fn control<S: StateRead>(ctx: &Context<'_, S>, asked: &ControlCommand
             Ok(vec![justified(ctx, tenant, body, justification)])
         }
         ControlCommand::ActivateKernelVersion { version, supports } => activate(ctx, *version, supports),
-        ControlCommand::EnablePrincipal { tenant, subject } => enable(ctx, tenant, subject),
+        ControlCommand::EnablePrincipal { tenant, subject } => super::principals::enable(ctx, tenant, subject),
         ControlCommand::SetRuntimeRules { tenant, environment, source } => {
             policy::set_runtime(ctx, tenant, environment, source)
         }
@@ -224,17 +224,6 @@ fn erase<S: StateRead>(
 /// Whether a payload was erased.
 pub fn is_erased(state: &impl StateRead, tenant: &TenantId, commitment: &Hash) -> bool {
     state.get(&StateKey::ErasedPayload(tenant.clone(), *commitment)).is_some()
-}
-
-fn enable<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, subject: &str) -> Result<Vec<Event>, Refusal> {
-    ctx.enabled_tenant(tenant)?;
-    match ctx.state.get(&StateKey::Principal(tenant.clone(), subject.to_owned())).as_deref() {
-        Some(Record::Principal(known)) if known.disabled => {
-            Ok(vec![ctx.event(tenant, PrincipalEnabled { subject: subject.to_owned() })])
-        }
-        Some(Record::Principal(_)) => Err(Refusal::Unchanged),
-        _ => Err(Refusal::PrincipalUnknown),
-    }
 }
 
 /// A version that this build does not know would stop its replicas, so that it is refused. That every member supports the version

@@ -4,14 +4,15 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::{TenantId, Time};
 
 use super::context::{Context, ledger};
+use super::people::{Person, is_disabled_person};
 use super::principals;
 use crate::command::{Caller, NewCredential, Role};
 use crate::event::{CredentialExpirySet, CredentialRegistered, CredentialRevoked, Event, OperatorRecovered};
 use crate::refusal::Refusal;
 use crate::rules::{Rules, version_in_force};
-use crate::state::keys::{CredentialRecord, CredentialTermsRecord, IssuersRecord, OperatorsRecord};
+use crate::state::keys::{CredentialRecord, CredentialTermsRecord, IssuerOptionsRecord, OperatorsRecord, Vote};
 use crate::state::{Record, StateKey, StateRead};
-use crate::terms::issuer::{EXCHANGED_PREFIX, VerifiedIdentity, issuer_entry_of};
+use crate::terms::issuer::{EXCHANGED_PREFIX, VerifiedIdentity, is_exchanged_by, issuer_entry_of};
 
 /// Makes a credential known.
 pub(super) fn register<S: StateRead>(ctx: &Context<'_, S>, new: &NewCredential) -> Result<Vec<Event>, Refusal> {
@@ -20,6 +21,12 @@ pub(super) fn register<S: StateRead>(ctx: &Context<'_, S>, new: &NewCredential) 
     require_tenant(ctx, tenant)?;
     if let Some(subject) = new.subject.as_deref().filter(|_| new.role == Role::Agent) {
         principals::require_enabled(ctx, tenant, subject)?;
+    }
+    if new.subject.as_deref().is_some_and(|subject| is_disabled_person(ctx.state, tenant, subject)) {
+        return Err(Refusal::PrincipalDisabled);
+    }
+    if new.name.starts_with(EXCHANGED_PREFIX) && crate::rules::knows_people(ctx.state) {
+        return Err(Refusal::Malformed { field: "name", expected: "a name that does not begin with exchanged/" });
     }
     let name = StateKey::CredentialName(tenant.clone(), new.name.clone());
     if ctx.state.get(&name).is_some() || ctx.state.get(&StateKey::Credential(new.token_hash)).is_some() {
@@ -39,7 +46,7 @@ pub(super) fn require_role(tenant: &TenantId, role: Role) -> Result<(), Refusal>
     // Roles of the whole ledger live in the system tenant, all others in a tenant of their own; auditors and monitors are of both kinds.
     let fits = match role {
         Role::Operator => tenant.is_system(),
-        Role::TenantAdmin | Role::Agent | Role::Approver | Role::Reporter => !tenant.is_system(),
+        Role::TenantAdmin | Role::Agent | Role::Approver | Role::Reporter | Role::Reviewer => !tenant.is_system(),
         Role::Auditor | Role::Monitor => true,
         // Nodes prove themselves by certificate; a token never makes one.
         Role::Node => false,
@@ -139,23 +146,26 @@ pub(super) fn named(state: &impl StateRead, tenant: &TenantId, name: &str) -> Op
     }
 }
 
-/// Whether a credential's votes count. They outlive its expiry, but neither its revocation nor its issuer's terms.
-pub(super) fn votes_count(state: &impl StateRead, tenant: &TenantId, name: &str) -> bool {
-    let is_current = |entry| IssuersRecord::of(state, tenant).issuers.iter().any(|known| known.entry == entry);
-    match named(state, tenant, name) {
-        Some(known) => {
-            !known.revoked && terms(state, tenant, name).and_then(|it| it.issuer_entry).is_none_or(is_current)
+/// The role of a vote's credential, if its votes count. They outlive its expiry, but neither its revocation nor its issuer's terms.
+pub(super) fn voting_role(state: &impl StateRead, tenant: &TenantId, vote: &Vote) -> Option<Role> {
+    let name = &vote.credential;
+    let (role, entry) = match named(state, tenant, name) {
+        Some(known) if known.revoked => return None,
+        Some(known) => (known.role, terms(state, tenant, name).and_then(|it| it.issuer_entry)),
+        // Only exchanged credentials that were not revoked leave the state.
+        None => {
+            let role = Role::ALL.into_iter().find(|role| is_exchanged_by(name, *role, Some(&vote.approver)));
+            (role.unwrap_or(Role::Agent), Some(issuer_entry_of(name)?))
         }
-        // A revoked credential never leaves the state.
-        None => issuer_entry_of(name).is_some_and(is_current),
-    }
+    };
+    let stands = |entry| IssuerOptionsRecord::standing(state, tenant, entry).is_some_and(|terms| terms.keeps(role));
+    entry.is_none_or(stands).then_some(role)
 }
 
 /// An operator that does not expire must remain. Only operators act in the system tenant, and the caller's credential is valid, so the caller
 /// remains unless it is the target or expires. A restore may revoke the last one, because its signer can register another.
 fn is_last_operator<S: StateRead>(ctx: &Context<'_, S>, target: &CredentialRecord, token: Hash) -> bool {
     let expires = |token: Hash| CredentialTermsRecord::of(ctx.state, token).is_some();
-    let is_valid = |other: &Hash| matches!(ctx.state.get(&StateKey::Credential(*other)).as_deref(), Some(Record::Credential(known)) if !known.revoked);
     let caller = &ctx.command.caller.credential;
     target.role == Role::Operator
         && !expires(token)
@@ -164,7 +174,28 @@ fn is_last_operator<S: StateRead>(ctx: &Context<'_, S>, target: &CredentialRecor
         && !OperatorsRecord::of(ctx.state)
             .tokens
             .iter()
-            .any(|other| *other != token && is_valid(other) && !expires(*other))
+            .any(|other| *other != token && lasting_operator(ctx.state, *other).is_some())
+}
+
+/// An operator's credential, unless it is revoked, disabled or has an expiry.
+fn lasting_operator(state: &impl StateRead, token: Hash) -> Option<CredentialRecord> {
+    let Record::Credential(known) = &*state.get(&StateKey::Credential(token))? else { return None };
+    let is_disabled = known.subject.as_deref().is_some_and(|subject| is_disabled_person(state, &known.tenant, subject));
+    (!known.revoked && !is_disabled && CredentialTermsRecord::of(state, token).is_none()).then(|| known.clone())
+}
+
+/// Whether disabling these subjects of the system tenant leaves no lasting operator. If none is known, the caller must remain.
+pub(super) fn stops_last_operator<S: StateRead>(ctx: &Context<'_, S>, subjects: &[String]) -> bool {
+    let (caller, system) = (&ctx.command.caller, TenantId::system());
+    let is_stopped = |own: &Option<String>| {
+        let person = own.as_deref().map(|own| Person::of(ctx.state, &system, own));
+        person.is_some_and(|person| subjects.iter().any(|subject| person.answers_to(&system, subject)))
+    };
+    // A restore has no credential, and its signer can register another operator. A replay may not know which one was used.
+    let Some(own) = token_of(ctx.state, &system, &caller.credential) else { return false };
+    let tokens = OperatorsRecord::of(ctx.state).tokens.into_iter().chain([own]);
+    let lasting: Vec<_> = tokens.filter_map(|token| lasting_operator(ctx.state, token)).collect();
+    lasting.iter().all(|operator| is_stopped(&operator.subject)) && (!lasting.is_empty() || is_stopped(&caller.subject))
 }
 
 /// Registers the operator of a statement by the root key. It is usable once, because a name and a token stay taken after their revocation.

@@ -53,6 +53,8 @@ pub fn precompile(state: &impl StateRead, commands: &[Command]) {
                 }
             }
             CommandBody::ActivateBundle { environment, bundle_hash, .. } => {
+                // The activation compares the owners in both bundles.
+                let _ = crate::rules::knows_people(state).then(|| super::active_bundle(state, tenant, environment));
                 let bundle = [*bundle_hash, meaning.renamed(bundle_hash)]
                     .into_iter()
                     .find_map(|hash| if is_offered(hash) { state.bundle(&hash) } else { offered.get(&hash).cloned() });

@@ -2,9 +2,10 @@
 
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
-use assent_ledger::signing::{ApproverKey, PolicyChange, SignersChanged};
+use assent_ledger::signing::{ApproverKey, PolicyChange, Signers, SignersChanged};
 
 use super::context::{Context, ledger};
+use super::people::is_disabled_person;
 use crate::event::{ApproverKeyRequested, Event, SignatureDemandSet};
 use crate::refusal::Refusal;
 use crate::rules::{Rules, version_in_force};
@@ -41,6 +42,12 @@ pub(super) fn change<S: StateRead>(
     let ledger = ledger(ctx.state).ok_or(Refusal::NotCreated)?;
     SignersRecord::with(ctx.state, tenant, |record| {
         record.signers.check((&ledger.origin, &ledger.root_key), tenant, body, ctx.now).map_err(refused)?;
+        if body.signer().is_some_and(|key| is_suspended(ctx.state, tenant, &record.signers, &key)) {
+            return Err(refused("the signing key is suspended, because its holder is disabled"));
+        }
+        if body.change.new_key().is_some_and(|key| is_disabled_person(ctx.state, tenant, &key.subject)) {
+            return Err(refused("the new key's holder is disabled"));
+        }
         let is_requested = |key| record.open_requests(ctx.now).any(|request| &request.key == key);
         if !body.change.new_key().is_none_or(is_requested) {
             return Err(refused("the key's holder has not requested its enrolment, or the request has expired"));
@@ -49,13 +56,22 @@ pub(super) fn change<S: StateRead>(
     })
 }
 
+/// A suspended key stays enrolled, so disabling its holder neither lifts a demand for signatures nor reopens the first enrolment.
+fn is_suspended(state: &impl StateRead, tenant: &TenantId, signers: &Signers, key: &Hash) -> bool {
+    signers.key(key).is_ok_and(|known| is_disabled_person(state, tenant, &known.key.subject))
+}
+
 /// Refuses a policy change that lacks its authorization.
 pub(super) fn require_authorization<S: StateRead>(
     ctx: &Context<'_, S>,
     tenant: &TenantId,
     policy: &PolicyChange,
 ) -> Result<(), Refusal> {
-    if SignersRecord::with(ctx.state, tenant, |record| record.signers.permits(policy, ctx.now)) {
+    let (is_permitted, is_suspended) = SignersRecord::with(ctx.state, tenant, |SignersRecord { signers, .. }| {
+        let mut given = signers.authorizations.iter().filter(|known| known.policy == *policy && signers.guards(policy));
+        (signers.permits(policy, ctx.now), given.any(|known| is_suspended(ctx.state, tenant, signers, &known.signer)))
+    });
+    if is_permitted && !is_suspended {
         return Ok(());
     }
     // A file, not the hash: the key holder must not be invited to sign what they have not read.
@@ -66,6 +82,7 @@ pub(super) fn require_authorization<S: StateRead>(
     };
     let note = SignersRecord::with(ctx.state, tenant, |SignersRecord { signers, .. }| {
         match signers.authorizations.iter().find(|known| known.policy.competes_with(policy)) {
+            Some(_) if is_suspended => "; the holder of the key that authorized it is disabled",
             Some(known) if known.policy == *policy => "; its authorization has expired",
             Some(_) => "; another version was authorized, and a comment or a line ending is a difference",
             None if signers.keys.is_empty() => "; no key is left, so see `assent signer recover --help`",

@@ -33,7 +33,7 @@ body! {
         /// The same commitment to the request as in the decision.
         request_commitment: Hash,
         /// How many have to agree.
-        required: u32 as Between<1, { APPROVERS_MAX as u32 }>,
+        required: u32 as Between<0, { APPROVERS_MAX as u32 }>,
         /// Roles of which each must be held by one of those who agree; absent: any approver.
         roles: Vec<String> as List<Plain>,
         /// Whose call it is.

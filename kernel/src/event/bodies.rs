@@ -8,6 +8,7 @@ use super::parts::Positive;
 use super::plain::Plain;
 use crate::codec::json::{Fielded, Fields, Flat, Object, body, object};
 use crate::command::{CommandBody, NewCredential};
+use crate::evolve::people;
 use crate::limits::OPERATORS_LISTED_MAX;
 use crate::rules::{Rules, version_in_force};
 use crate::state::keys::{CredentialNameRecord, CredentialRecord, OperatorsRecord, PrincipalRecord};
@@ -144,6 +145,7 @@ impl Plain for PrincipalRegistered {
     fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, _: Time) {
         let record = PrincipalRecord { owner: self.owner.clone(), disabled: false };
         state.put(StateKey::Principal(tenant.clone(), self.subject.clone()), Record::Principal(record));
+        people::index(state, tenant, &self.subject);
     }
 
     fn command(&self, tenant: TenantId, _: Time, _: Vec<u8>) -> CommandBody {
@@ -165,6 +167,7 @@ impl Plain for CredentialRegistered {
         state.put(StateKey::Credential(token_hash), Record::Credential(record));
         let name = StateKey::CredentialName(tenant.clone(), self.name.clone());
         state.put(name, Record::CredentialName(CredentialNameRecord { token_hash }));
+        self.subject.iter().for_each(|subject| people::index_credential(state, tenant, subject, self.role));
         if self.role == Role::Operator && Rules::of(version_in_force(state)).an_operator_remains {
             let mut operators = OperatorsRecord::of(state);
             if operators.tokens.len() >= OPERATORS_LISTED_MAX {

@@ -6,21 +6,25 @@ use assent_ledger::ids::{Seq, TenantId, Time};
 use super::parts::Named;
 use super::plain::Plain;
 use crate::codec::json::{self, Clock, Flat, List, Nested, Rare, body, object, pairs};
-use crate::command::{CommandBody, IdentityCommand, VerifiedToken};
+use crate::command::{CommandBody, IdentityCommand, TokenGrants, VerifiedToken};
+use crate::evolve::{issuers, people};
 use crate::expiry;
+use crate::rules::Version;
 use crate::state::keys::{
     CredentialNameRecord, CredentialRecord, CredentialTermsRecord, HolderRecord, IssuersRecord, TrustedIssuer,
 };
 use crate::state::{Record, StateKey, StateWrite};
-use crate::terms::issuer::{Issuer, RoleMapping, VerifiedIdentity};
+use crate::terms::issuer::{Issuer, IssuerOptions, PolicyRoleMapping, RoleMapping, VerifiedIdentity};
 use crate::terms::person::has_duties;
 use crate::terms::role::Role;
 
 body! {
-    /// An issuer is trusted on these terms. Credentials from its earlier terms are no longer valid.
+    /// An issuer is trusted on these terms. Credentials from its earlier terms end, from kernel version 13 on only if these terms take something away.
     "assent.issuer.set" => struct IssuerSet {
         /// The terms.
         issuer: Issuer as Flat,
+        /// Those that need kernel version 13.
+        options: IssuerOptions as Flat,
     }
 
     /// An issuer is no longer trusted, and its credentials are no longer valid.
@@ -37,10 +41,14 @@ body! {
         email_verified: bool as Rare,
         /// The time from which the credential is refused.
         expires: Time as Clock,
+        /// What the token gives besides the credential.
+        grants: TokenGrants as Flat,
         /// The credential's name, the issuer and the claims.
         identity: VerifiedIdentity as Flat,
         /// The entry that set the issuer's terms.
         issuer_entry: Seq,
+        /// The subjects that this sign-in links to its own.
+        linked: Vec<String> as List<json::Plain>,
         /// The credential's role.
         role: Role,
         /// The credential's subject.
@@ -86,6 +94,15 @@ object! {
         url: String,
     }
     "a role mapping" RoleMapping { claim: String as Rare, role: Role, value: String as Rare }
+    "an issuer's options" IssuerOptions {
+        audience_claim: String as Rare,
+        link_by_email: bool as Rare,
+        policy_roles: Vec<PolicyRoleMapping> as List<Nested>,
+        previous_urls: Vec<String> as List<json::Plain>,
+        userinfo: bool as Rare,
+    }
+    "a policy role mapping" PolicyRoleMapping { claim: String as Rare, role: String, value: String as Rare }
+    "a token's grants" TokenGrants { links: Vec<Hash> as List<json::Plain>, policy_roles: Vec<String> as List<json::Plain> }
     "a verified identity" VerifiedIdentity {
         claims: Vec<(String, String)> as List<Named>,
         credential: String,
@@ -94,15 +111,12 @@ object! {
     }
 }
 
-fn command(command: IdentityCommand) -> CommandBody {
-    CommandBody::Identity(Box::new(command))
-}
-
 impl Plain for IssuerSet {
     fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, _: Time) {
-        // The progress already counts this entry.
-        let entry = Seq(crate::decide::progress(state).size.0.saturating_sub(1));
-        let mut record = IssuersRecord::of(state, tenant);
+        let (entry, mut record) = (people::this_entry(state), IssuersRecord::of(state, tenant));
+        if Version::in_force(state).knows_people() {
+            issuers::set(state, tenant, self, record.named(&self.issuer.name), entry);
+        }
         record.issuers.retain(|known| known.issuer.name != self.issuer.name);
         record.issuers.push(TrustedIssuer { issuer: self.issuer.clone(), entry });
         record.issuers.sort_by(|a, b| a.issuer.name.cmp(&b.issuer.name));
@@ -110,7 +124,12 @@ impl Plain for IssuerSet {
     }
 
     fn command(&self, tenant: TenantId, _: Time, _: Vec<u8>) -> CommandBody {
-        command(IdentityCommand::SetIssuer { tenant, issuer: Box::new(self.issuer.clone()) })
+        let (issuer, options) = (Box::new(self.issuer.clone()), self.options.clone());
+        if options == IssuerOptions::default() {
+            IdentityCommand::SetIssuer { tenant, issuer }.into()
+        } else {
+            IdentityCommand::SetIssuerWithOptions { tenant, issuer, options }.into()
+        }
     }
 }
 
@@ -118,24 +137,36 @@ impl Plain for IssuerRemoved {
     fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, _: Time) {
         let mut record = IssuersRecord::of(state, tenant);
         record.issuers.retain(|known| known.issuer.name != self.name);
+        if state.named(StateKey::IssuerOptions, tenant, &[&self.name]).is_some() {
+            state.delete(StateKey::IssuerOptions(tenant.clone(), self.name.clone()));
+        }
         state.put(StateKey::Issuers(tenant.clone()), Record::Issuers(record));
     }
 
     fn command(&self, tenant: TenantId, _: Time, _: Vec<u8>) -> CommandBody {
-        command(IdentityCommand::RemoveIssuer { tenant, name: self.name.clone() })
+        IdentityCommand::RemoveIssuer { tenant, name: self.name.clone() }.into()
     }
 }
 
 impl Plain for CredentialExchanged {
-    fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, _: Time) {
+    fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, at: Time) {
         let CredentialExchanged { expires, identity, issuer_entry, role, subject, token_hash, .. } = self.clone();
         let mut holder = HolderRecord::of(state, tenant, &subject).unwrap_or_default();
         holder.live = holder.live.saturating_add(1);
-        if has_duties(role) {
+        let knows_people = Version::in_force(state).knows_people();
+        if has_duties(role) || knows_people {
             let person = holder.person.get_or_insert_default();
-            (person.issuer, person.issuer_url) = (identity.issuer.clone(), identity.issuer_url.clone());
-            person.email_verified |= self.email_verified;
+            if has_duties(role) {
+                person.issuer.clone_from(&identity.issuer);
+                person.email_verified |= self.email_verified;
+            }
+            if role != Role::Agent {
+                person.issuer_url.clone_from(&identity.issuer_url);
+            }
             person.learn(&self.aliases);
+        }
+        if knows_people {
+            people::signed_in(state, tenant, self, at);
         }
         state.put(StateKey::Holder(tenant.clone(), subject.clone()), Record::Holder(holder));
         let name = identity.credential.clone();
@@ -169,7 +200,11 @@ impl Plain for CredentialExchanged {
             aliases,
             email_verified,
         };
-        command(IdentityCommand::ExchangeToken(token))
+        if self.grants == TokenGrants::default() {
+            IdentityCommand::ExchangeToken(token).into()
+        } else {
+            IdentityCommand::SignIn { token, grants: self.grants.clone() }.into()
+        }
     }
 }
 
@@ -184,6 +219,6 @@ impl Plain for CredentialExpirySet {
     }
 
     fn command(&self, tenant: TenantId, _: Time, _: Vec<u8>) -> CommandBody {
-        command(IdentityCommand::ExpireCredential { tenant, name: self.name.clone(), expires: self.expires })
+        IdentityCommand::ExpireCredential { tenant, name: self.name.clone(), expires: self.expires }.into()
     }
 }

@@ -78,6 +78,8 @@ pub const QUESTION_ROLE: &str = "question";
 pub const ANSWER_ROLE: &str = "answer";
 /// Role of the payload that lists the facts that a decision relied on, as JSON.
 pub const FACTS_ROLE: &str = "facts";
+/// Role of the payload that holds a person's display name.
+pub const NAME_ROLE: &str = "name";
 
 /// Every role. A replay hands `evolve` the payloads of these roles, so that one that is missing here would not be replayed.
 pub const PAYLOAD_ROLES: &[&str] = &[
@@ -107,4 +109,5 @@ pub const PAYLOAD_ROLES: &[&str] = &[
     QUESTION_ROLE,
     ANSWER_ROLE,
     FACTS_ROLE,
+    NAME_ROLE,
 ];

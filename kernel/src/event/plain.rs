@@ -10,6 +10,6 @@ pub(crate) trait Plain {
     /// Makes it so.
     fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, at: Time);
 
-    /// The command that it came from, for a replay; `justification` is the reason in words, or as many zeros when it was erased.
+    /// The command that it came from, for a replay; `justification` is its reason in words or its name, or a stand-in when that was erased.
     fn command(&self, tenant: TenantId, at: Time, justification: Vec<u8>) -> CommandBody;
 }

@@ -128,6 +128,13 @@ fn waits(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &Pol
     let expires = known.expires;
     let decision = if known.decision.is_empty() { at.event_id.clone() } else { known.decision.clone() };
     state.put(key, Record::Approval(ApprovalRecord { decision: decision.clone(), ..known }));
+    if has_lifecycle(state) {
+        let began = match state.named(StateKey::DecisionStatus, tenant, &[&decision]).as_deref() {
+            Some(Record::DecisionStatus(earlier)) => ApprovalDetailsRecord::of(state, tenant, &earlier.approval).began,
+            _ => at.seq,
+        };
+        change_details(state, tenant, id, |details| details.began = began);
+    }
     let status = DecisionStatusRecord { approval: id.to_owned(), replaced: None };
     state.put(StateKey::DecisionStatus(tenant.clone(), decision), Record::DecisionStatus(status));
     let parts = || {

@@ -78,6 +78,10 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
             if !is_list && table.rows.extract_if(.., |row| key.as_ref().is_none_or(|key| *key == row.key)).count() > 0 {
                 table.changed = entry;
             }
+            // What another tool forgets is not thereby off the list.
+            if table.listing.take_if(|_| !is_list).is_some() {
+                table.changed = entry;
+            }
             table.forgotten = table.forgotten.max(entry);
         }
         if outcome.extraction.forgets_unknown_key(&name) {

@@ -32,8 +32,7 @@ pub(super) fn bundle_activated(
     let before = FactDefinitionsRecord::of(state, tenant, &body.environment).facts;
     let bundle = state.bundle(&body.bundle);
     let defined = bundle.iter().flat_map(|bundle| bundle.fact_definitions()).map(|(name, new)| {
-        let known =
-            before.get(name).filter(|known| (known.digest, known.is_list) == (new.digest, new.is_list)).copied();
+        let known = before.get(name).filter(|known| known.digest == new.digest).copied();
         (name.to_owned(), known.unwrap_or(FactDefinition { since: at.seq, time: at.time, ..new }))
     });
     let record = FactDefinitionsRecord { facts: defined.collect() };
@@ -68,8 +67,9 @@ pub(super) fn ended(
     let reporter = response.map_or("", |(_, body)| &body.redeemer);
     // An agent can report the outcome of a call that a gateway runs for it.
     let has_run = !call.progress.has_named_executor || call.redeemed.as_ref().is_some_and(|by| by.redeemer == reporter);
+    let is_readable = has_run && call.progress.uses_facts && !call.progress.is_erased;
     let status = match response.map(|(_, body)| body.status) {
-        Some(status) if status != Completion::Success || (has_run && !call.progress.is_erased) => status,
+        Some(status) if status != Completion::Success || is_readable => status,
         _ => Completion::NotObserved,
     };
     // The agent has seen only the redacted form.
@@ -172,7 +172,7 @@ fn next_entry(state: &impl StateWrite) -> Seq {
 
 fn bundle_of(state: &impl StateWrite, call: &OutstandingRecord) -> Option<Arc<CompiledBundle>> {
     // A call that was decided before its tool had clauses must still forget what the run has learnt since.
-    let has_facts = || call.redeemed.is_some() && state.named(StateKey::Facts, &call.tenant, &[&call.run_id]).is_some();
+    let has_facts = || state.named(StateKey::Facts, &call.tenant, &[&call.run_id]).is_some();
     (call.progress.uses_facts || has_facts()).then(|| active_bundle(state, &call.tenant, &call.environment))?
 }
 

@@ -11,7 +11,7 @@ use assent_ledger::ids::{Seq, TenantId};
 use crate::rules::Version;
 use crate::state::{NamedKey, Record, StateKey, StateRead, StateWrite};
 
-/// The kinds that are removed. Principals, credentials, signers, switches, classes and erasure marks repeat only what leaves state, and stay.
+/// The kinds that are removed. Principals, people, credentials, signers, switches, classes and erasure marks repeat only what leaves state, and stay.
 const KINDS: &[NamedKey] = &[
     StateKey::PendingCall,
     StateKey::PendingIdentity,
@@ -77,6 +77,9 @@ pub(crate) fn step(state: &mut impl StateWrite, tenant: &TenantId, decisions: &[
         state.delete(key);
     }
     state.delete(StateKey::Environments(tenant.clone()));
+    if state.get(&StateKey::FormerTies(tenant.clone())).is_some() {
+        state.delete(StateKey::FormerTies(tenant.clone()));
+    }
     // Tenants that offered the same source share its record.
     state.scan(&[StateKey::OfferedBundle(tenant.clone(), Hash::default()).number()], &mut |key, _| {
         if let StateKey::OfferedBundle(_, bundle) = key {

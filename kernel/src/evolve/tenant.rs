@@ -3,7 +3,7 @@
 use assent_ledger::ids::TenantId;
 
 use super::entry::EntryFacts;
-use super::{facts, scoped};
+use super::{facts, people, scoped};
 use crate::event::{
     BUNDLE_ROLE, BundleActivated, BundleOffered, Event, PrincipalDisabled, RunClosed, RunOpened, TenantCreated,
 };
@@ -27,6 +27,8 @@ pub(super) fn principal_disabled(state: &mut impl StateWrite, tenant: &TenantId,
     if let Some(Record::Principal(known)) = state.get(&key).as_deref() {
         let record = PrincipalRecord { owner: known.owner.clone(), disabled: true };
         state.put(key, Record::Principal(record));
+        // The index keeps disabled spellings when it is full.
+        people::index(state, tenant, &body.subject);
     }
 }
 
@@ -48,6 +50,7 @@ pub(super) fn bundle_activated(
 ) {
     if Version::in_force(state).has_facts() {
         facts::bundle_activated(state, at, tenant, body);
+        people::bundle_activated(state, tenant, body);
     }
     let key = StateKey::ActiveBundle(tenant.clone(), body.environment.clone());
     state.put(key, Record::ActiveBundle(ActiveBundleRecord { bundle: body.bundle }));

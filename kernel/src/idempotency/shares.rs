@@ -52,8 +52,7 @@ fn stops_a_flood(command: &Command) -> bool {
         CommandBody::RevokeCredential { .. } | CommandBody::DisablePrincipal { .. } => true,
         CommandBody::Identity(asked) => match &**asked {
             IdentityCommand::RemoveIssuer { .. } => true,
-            IdentityCommand::ExchangeToken(token) => token.role == Role::TenantAdmin,
-            _ => false,
+            other => other.token().is_some_and(|token| token.role == Role::TenantAdmin),
         },
         CommandBody::Signing(asked) => match &**asked {
             SigningCommand::ChangeSigners { change, .. } => matches!(change.change, Change::Revoke(_)),

@@ -19,7 +19,7 @@ use super::recorded::{Payloads, Recorded};
 use crate::command::{CallContext, Caller, Command, CommandBody, Evaluate, QuestionAnswer, RequestId, Role};
 use crate::event::{
     ANSWER_ROLE, ApprovalRequested, ApprovalVoid, CONTEXT_ROLE, END_USER_ROLE, EventBody, ExpirySwept, INPUT_ROLE,
-    JUSTIFICATION_ROLE, PolicyDecision, RunCloseReason, RunClosed, RunOpened, TaintAttached, plain_events,
+    JUSTIFICATION_ROLE, NAME_ROLE, PolicyDecision, RunCloseReason, RunClosed, RunOpened, TaintAttached, plain_events,
 };
 use crate::stamp::Stamp;
 use crate::state::{Record, StateKey, StateRead};
@@ -129,7 +129,13 @@ fn body_of(
         plain_events!() => {
             let (tenant, justification) =
                 (recorded.entry.tenant.clone(), stand_in(recorded, JUSTIFICATION_ROLE, payloads));
-            let command = body.plain_command(tenant, recorded.entry.time, justification.unwrap_or_default());
+            // The zeros that stand for an erased name would be refused as control characters.
+            let name = || {
+                stand_in(recorded, NAME_ROLE, payloads)
+                    .map(|name| name.into_iter().map(|byte| if byte == 0 { b'?' } else { byte }).collect())
+            };
+            let command =
+                body.plain_command(tenant, recorded.entry.time, justification.or_else(name).unwrap_or_default());
             command.map_or(Read::Follows, Read::Command)
         }
         EventBody::Decision(decision) => {
@@ -301,7 +307,9 @@ fn command(recorded: &Recorded, body: CommandBody, state: &impl StateRead) -> Co
     let mut caller = caller(recorded, attested, state);
     match &recorded.body {
         Some(EventBody::HitlDecision(answer)) => {
-            caller.role = grants::role_of_approver(answer);
+            let recorded_role = role_of(state, &recorded.entry.tenant, &answer.credential);
+            let known = recorded_role.filter(|_| crate::rules::knows_people(state));
+            caller.role = known.unwrap_or_else(|| grants::role_of_approver(answer));
             caller.credential.clone_from(&answer.credential);
         }
         Some(EventBody::Decision(decision)) => {

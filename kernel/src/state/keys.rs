@@ -21,6 +21,7 @@ pub(crate) mod nesting;
 pub(crate) mod outstanding;
 pub(crate) mod partition;
 pub(crate) mod pending_call;
+pub(crate) mod person;
 pub(crate) mod progress;
 pub(crate) mod quota;
 pub(crate) mod recent_calls;
@@ -57,7 +58,8 @@ pub use decided::{DecidedRecord, DecisionStatusRecord, DecisionTerms, ReplacedDe
 pub use expiry::{ExpiryBucketRecord, ExpiryCursorRecord, ExpiryRecord};
 pub use facts::{DerivedRecord, FactDefinitionsRecord, FactsRecord};
 pub use issuer::{
-    CredentialTermsRecord, HolderRecord, IssuersRecord, KnownPerson, Lapse, PendingIdentityRecord, TrustedIssuer,
+    CredentialTermsRecord, HolderRecord, IssuerOptionsRecord, IssuersRecord, KnownPerson, Lapse, PendingIdentityRecord,
+    TrustedIssuer,
 };
 pub use keyring::{KeyEvent, KeyringRecord};
 pub use lease::{ALL_ACTIONS, LeaseConstraints, LeaseIndexRecord, LeaseRecord};
@@ -68,6 +70,7 @@ pub use nesting::{NestingRecord, NotUnderWay, UnderWay};
 pub use outstanding::{EffectKeyRecord, InOrderRecord, OutstandingRecord, RedeemedRecord};
 pub use partition::{CensusRecord, PartitionRecord};
 pub use pending_call::{PendingCall, PendingPayloadRecord};
+pub use person::{FormerTiesRecord, NameRecord, PersonRecord};
 pub use progress::{CosignedRecord, ProgressRecord};
 pub use quota::QuotasRecord;
 pub use recent_calls::{CallDigest, RecentCalls, call_digest};

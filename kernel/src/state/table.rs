@@ -23,7 +23,9 @@ use super::keys::credential::{CredentialNameRecord, CredentialRecord};
 use super::keys::decided::{DecidedRecord, DecisionStatusRecord};
 use super::keys::expiry::{ExpiryBucketRecord, ExpiryCursorRecord, ExpiryRecord};
 use super::keys::facts::{DerivedRecord, FactDefinitionsRecord, FactsRecord};
-use super::keys::issuer::{CredentialTermsRecord, HolderRecord, IssuersRecord, PendingIdentityRecord};
+use super::keys::issuer::{
+    CredentialTermsRecord, HolderRecord, IssuerOptionsRecord, IssuersRecord, PendingIdentityRecord,
+};
 use super::keys::keyring::KeyringRecord;
 use super::keys::lease::{LeaseConstraints, LeaseIndexRecord, LeaseRecord};
 use super::keys::ledger::LedgerRecord;
@@ -33,6 +35,7 @@ use super::keys::nesting::NestingRecord;
 use super::keys::outstanding::{EffectKeyRecord, InOrderRecord, OutstandingRecord};
 use super::keys::partition::{CensusRecord, PartitionRecord};
 use super::keys::pending_call::{PendingCall, PendingPayloadRecord};
+use super::keys::person::{FormerTiesRecord, NameRecord, PersonRecord};
 use super::keys::progress::{CosignedRecord, ProgressRecord};
 use super::keys::quota::QuotasRecord;
 use super::keys::recovery::{OperatorsRecord, RestoredRecord};
@@ -348,6 +351,14 @@ state! {
     93 Counters(tenant: TenantId, shard: String) => CountersRecord 1;
     /// The facts and counters that hold text from an entry, by its position.
     94 Derived(tenant: TenantId, seq: u64) => DerivedRecord 1;
+    /// The person behind a subject.
+    95 Person(tenant: TenantId, subject: String) => PersonRecord 1;
+    /// The subjects that go by an address or a claim, by its digest.
+    96 Name(tenant: TenantId, digest: Hash) => NameRecord 1;
+    /// A tenant's ended ownerships and links.
+    97 FormerTies(tenant: TenantId) => FormerTiesRecord 1;
+    /// An issuer's options and earlier terms, by its name.
+    98 IssuerOptions(tenant: TenantId, issuer: String) => IssuerOptionsRecord 1;
 }
 
 impl StateKey {

@@ -6,7 +6,7 @@ use assent_ledger::ids::Seq;
 use super::person::escaped;
 use super::role::Role;
 use crate::codec::{List, Pair, Plain, Text, record};
-use crate::limits::{CLAIM_VALUES_MAX, ISSUER_ITEMS_MAX, TEXT_BYTES_MAX};
+use crate::limits::{CLAIM_VALUES_MAX, ISSUER_ITEMS_MAX, PREVIOUS_URLS_MAX, TEXT_BYTES_MAX};
 
 type Texts = Pair<Text<TEXT_BYTES_MAX>, Text<TEXT_BYTES_MAX>>;
 
@@ -56,6 +56,34 @@ record! {
         pub value: String as Text<TEXT_BYTES_MAX>,
     }
 
+    /// The terms of an issuer that need kernel version 13.
+    #[derive(Debug, Clone, PartialEq, Eq, Default)]
+    #[non_exhaustive]
+    pub struct IssuerOptions {
+        /// The roles in policies that claims give.
+        pub policy_roles: Vec<PolicyRoleMapping> as List<Plain, ISSUER_ITEMS_MAX>,
+        /// The claim that must contain the audience; empty for `aud`.
+        pub audience_claim: String as Text<TEXT_BYTES_MAX>,
+        /// Whether nodes also read claims from the provider's UserInfo endpoint.
+        pub userinfo: bool,
+        /// Whether a verified address also links subjects outside this provider.
+        pub link_by_email: bool,
+        /// Earlier URLs of the same provider.
+        pub previous_urls: Vec<String> as List<Text<TEXT_BYTES_MAX>, PREVIOUS_URLS_MAX>,
+    }
+
+    /// A policy role for the people whose claim matches a pattern, or for all if both are empty.
+    #[derive(Debug, Clone, PartialEq, Eq, Default)]
+    #[non_exhaustive]
+    pub struct PolicyRoleMapping {
+        /// The role's name in policies.
+        pub role: String as Text<TEXT_BYTES_MAX>,
+        /// The claim, such as `groups`.
+        pub claim: String as Text<TEXT_BYTES_MAX>,
+        /// The pattern.
+        pub value: String as Text<TEXT_BYTES_MAX>,
+    }
+
     /// The facts about a caller that a node verified in an issuer's token.
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub struct VerifiedIdentity {
@@ -67,6 +95,13 @@ record! {
         pub issuer_url: String as Text<TEXT_BYTES_MAX>,
         /// Names and values of the recorded claims. A list has one pair for each element.
         pub claims: Vec<(String, String)> as List<Texts, CLAIM_VALUES_MAX>,
+    }
+}
+
+impl PolicyRoleMapping {
+    /// A role for the tokens whose claim matches a pattern.
+    pub const fn new(role: String, claim: String, value: String) -> PolicyRoleMapping {
+        PolicyRoleMapping { role, claim, value }
     }
 }
 

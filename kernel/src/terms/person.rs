@@ -1,28 +1,17 @@
 //! The names under which a person is recognized.
 
-use core::fmt::Write as _;
-
 use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::TenantId;
 
+pub use assent_ledger::subject::escaped;
+
+use assent_ledger::subject::unescaped;
+
 use super::role::Role;
 
-/// Whether separation of duties applies to a role. Only these roles have their aliases recorded.
+/// Whether separation of duties applies to a role. Before kernel version 13 only these roles had their aliases recorded.
 pub const fn has_duties(role: Role) -> bool {
     matches!(role, Role::Approver | Role::TenantAdmin | Role::Reporter)
-}
-
-/// A claim in the alphabet of subjects: `#` and each byte outside of it become `#` and two hex digits. Different claims stay different.
-pub fn escaped(claim: &str) -> String {
-    let mut subject = String::with_capacity(claim.len());
-    for byte in claim.bytes() {
-        if byte.is_ascii_alphanumeric() || b"._:/@-".contains(&byte) {
-            subject.push(char::from(byte));
-        } else {
-            let _ = write!(subject, "#{byte:02X}");
-        }
-    }
-    subject
 }
 
 /// The digest that stands for a name in permanent entries. It ignores letter case, `mailto:` and the `+tag` of an address, which reach the same mailbox.
@@ -33,4 +22,22 @@ pub fn alias(tenant: &TenantId, name: &str) -> Hash {
     let untagged =
         name.rsplit_once('@').and_then(|(user, domain)| Some(format!("{}@{domain}", user.split_once("#2b")?.0)));
     sha256(&[b"assent alias/1\n", tenant.as_str().as_bytes(), b"\n", untagged.as_deref().unwrap_or(name).as_bytes()])
+}
+
+/// The aliases of a subject or an owner. One that is no escaped claim is written as its provider writes it, like `kim#EXT#@corp`.
+pub(crate) fn digests(tenant: &TenantId, name: &str) -> Vec<Hash> {
+    let mut digests = vec![alias(tenant, name)];
+    digests.extend(unescaped(name).is_none().then(|| alias(tenant, &escaped(name))));
+    digests
+}
+
+/// The same if it is an address without a `+tag`. Disabling `mira+bot@` must not stop `mira@`.
+pub(crate) fn address_digests(tenant: &TenantId, name: &str) -> Vec<Hash> {
+    if name.contains('@') && !name.to_ascii_lowercase().contains("#2b") { digests(tenant, name) } else { Vec::new() }
+}
+
+/// The digest that links the subjects whose tokens from one provider have the same value in a claim.
+pub fn claim_link(tenant: &TenantId, url: &str, claim: &str, value: &str) -> Hash {
+    let parts = [tenant.as_str(), url, claim, value].map(escaped).join("\n");
+    sha256(&[b"assent claim link/1\n", parts.as_bytes()])
 }

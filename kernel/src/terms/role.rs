@@ -21,6 +21,8 @@ words! {
         Reporter = 7, "reporter";
         /// Follows the record: reads entries and state, never payloads. From kernel version 12.
         Monitor = 8, "monitor";
+        /// An automated reviewer: votes only where a rule names it, and never as a person. From kernel version 13.
+        Reviewer = 9, "reviewer";
     }
 }
 

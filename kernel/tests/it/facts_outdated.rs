@@ -121,7 +121,7 @@ fn a_list_that_forgets_its_fact_replaces_every_row() {
 
 const DENY_LIST: &str = "form: short
 limits: {strikes: 99}
-tools: [pay, {name: list, category: read, forget: [{fact: flagged}], remember: [{fact: flagged, each: result, key: item, max_age: 1m}]}]
+tools: [pay, {name: unblock, forget: [{fact: flagged, key: args.to}]}, {name: list, category: read, forget: [{fact: flagged}], remember: [{fact: flagged, each: result, key: item, max_age: 1m}]}]
 rules: [{tool: pay, condition: args.to in facts.flagged, decision: deny}, {decision: allow}]";
 
 fn verdicts(world: &mut World) -> [Verdict; 2] {
@@ -130,7 +130,8 @@ fn verdicts(world: &mut World) -> [Verdict; 2] {
 
 #[test]
 fn a_deny_list_needs_a_recent_unfiltered_look_up_of_the_same_end_user() {
-    let spoilers: [fn(&mut World); 4] = [
+    let spoilers: [fn(&mut World); 5] = [
+        |world| start(world, for_user("ann", call("unblock", r#"{"to":"A"}"#))).finish(world, Failure, ""),
         |world| world.clock += 61_000_000,
         |world| perform(world, for_user("ann", call("list", r#"{"page":2}"#)), "[]"),
         |world| perform(world, for_user("bob", call("list", "{}")), "[]"),
@@ -314,6 +315,12 @@ fn a_call_that_began_before_its_tool_had_clauses_leaves_no_stale_row() {
         assert_eq!(verdict(&mut world, refund(5)), Deny, "{is_suspended}");
         replays(&world);
     }
+    let mut world = world_at(13, plain);
+    let held = request(&mut world, cancel());
+    crate::support::calls::activate_source(&mut world, &forgetting);
+    look_up(&mut world, PENDING);
+    held.redeem(&mut world);
+    assert_eq!(verdict(&mut world, refund(5)), Deny, "while a call runs that was decided before");
 }
 
 #[test]

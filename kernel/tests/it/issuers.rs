@@ -2,6 +2,7 @@
 
 mod conditions;
 mod people;
+pub mod persons;
 
 use assent_kernel::bundle::compile;
 use assent_kernel::command::{

@@ -1,6 +1,7 @@
 //! Kernel version 12: approvals that the operator cannot forge. This file has the tenant that the tests share.
 
 mod keys;
+mod people;
 mod policy;
 mod votes;
 

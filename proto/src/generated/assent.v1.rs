@@ -125,7 +125,7 @@ pub struct RegisterCredentialRequest {
     /// SHA-256 of the token. The token itself is not sent.
     #[prost(bytes = "bytes", tag = "4")]
     pub token_hash: ::prost::bytes::Bytes,
-    /// agent, tenant-admin, approver, auditor, monitor, reporter, operator
+    /// agent, tenant-admin, approver, auditor, monitor, reporter, reviewer, operator
     #[prost(string, tag = "5")]
     pub role: ::prost::alloc::string::String,
     /// Empty for a tenant-wide credential.
@@ -353,7 +353,7 @@ pub mod admin_client {
                 .insert(GrpcMethod::new("assent.v1.Admin", "RegisterPrincipal"));
             self.inner.unary(req, path, codec).await
         }
-        /// Denies all further requests of a principal; `Control.EnablePrincipal` reverses it.
+        /// Denies all further requests of a principal, and from kernel version 13 of all subjects of the same person; `Control.EnablePrincipal` reverses it.
         pub async fn disable_principal(
             &mut self,
             request: impl tonic::IntoRequest<super::DisablePrincipalRequest>,
@@ -625,7 +625,7 @@ pub mod admin_server {
             let _ = request;
             Err(tonic::Status::unimplemented("this server does not implement the method"))
         }
-        /// Denies all further requests of a principal; `Control.EnablePrincipal` reverses it.
+        /// Denies all further requests of a principal, and from kernel version 13 of all subjects of the same person; `Control.EnablePrincipal` reverses it.
         async fn disable_principal(
             &self,
             request: tonic::Request<super::DisablePrincipalRequest>,
@@ -3360,6 +3360,12 @@ pub struct PayloadRequest {
     /// Also requests the data key.
     #[prost(bool, tag = "5")]
     pub with_key: bool,
+    /// For an approver: a waiting approval that it can answer. It may then read that call's arguments and its votes' notes; `seq` is required.
+    #[prost(string, tag = "6")]
+    pub approval_id: ::prost::alloc::string::String,
+    /// Alternatively, the entry of a vote of its own on that call.
+    #[prost(uint64, tag = "7")]
+    pub vote_seq: u64,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct PayloadResponse {
@@ -7342,6 +7348,21 @@ pub struct Issuer {
     /// A claim whose e-mail address counts as verified, for a provider that sends no `email_verified`.
     #[prost(string, tag = "13")]
     pub trusted_email_claim: ::prost::alloc::string::String,
+    /// Roles in policies that a claim, such as a group, gives. This field and the following need kernel version 13.
+    #[prost(message, repeated, tag = "14")]
+    pub policy_roles: ::prost::alloc::vec::Vec<RoleMapping>,
+    /// The claim that must contain the audience, for tokens without `aud`. Defaults to `aud`.
+    #[prost(string, tag = "15")]
+    pub audience_claim: ::prost::alloc::string::String,
+    /// Nodes also read the claims of role mappings from the provider's UserInfo endpoint.
+    #[prost(bool, tag = "16")]
+    pub userinfo: bool,
+    /// A verified address also links the person to subjects outside this issuer that have the same address.
+    #[prost(bool, tag = "17")]
+    pub link_by_email: bool,
+    /// Earlier URLs of the same provider. Its people keep their subjects.
+    #[prost(string, repeated, tag = "18")]
+    pub previous_urls: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ClaimCondition {
@@ -7411,6 +7432,9 @@ pub struct ExchangeTokenRequest {
     /// Defaults to the first role that the token can get.
     #[prost(string, tag = "5")]
     pub role: ::prost::alloc::string::String,
+    /// The access token that came with the ID token. It is sent only to the UserInfo endpoint of an issuer with `userinfo`, and is not recorded.
+    #[prost(string, tag = "6")]
+    pub access_token: ::prost::alloc::string::String,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ExchangeTokenResponse {
@@ -7455,7 +7479,7 @@ pub struct RegisterExpiringCredentialRequest {
     /// Empty for a tenant-wide credential.
     #[prost(string, tag = "6")]
     pub subject: ::prost::alloc::string::String,
-    /// RFC 3339 in UTC with six fraction digits.
+    /// RFC 3339.
     #[prost(string, tag = "7")]
     pub expires: ::prost::alloc::string::String,
 }
@@ -7467,9 +7491,99 @@ pub struct ExpireCredentialRequest {
     pub tenant: ::prost::alloc::string::String,
     #[prost(string, tag = "3")]
     pub name: ::prost::alloc::string::String,
-    /// RFC 3339 in UTC with six fraction digits.
+    /// RFC 3339.
     #[prost(string, tag = "4")]
     pub expires: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LinkSubjectsRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(string, tag = "3")]
+    pub subject: ::prost::alloc::string::String,
+    /// Another subject of the same person.
+    #[prost(string, tag = "4")]
+    pub other: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UnlinkSubjectRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(string, tag = "3")]
+    pub subject: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct NamePersonRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(string, tag = "3")]
+    pub subject: ::prost::alloc::string::String,
+    /// At most 256 bytes. It is stored as a payload, which can be erased.
+    #[prost(string, tag = "4")]
+    pub display_name: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetOwnerRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(string, tag = "3")]
+    pub subject: ::prost::alloc::string::String,
+    /// Empty for no owner.
+    #[prost(string, tag = "4")]
+    pub owner: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct PeopleResponse {
+    #[prost(message, repeated, tag = "1")]
+    pub people: ::prost::alloc::vec::Vec<PersonInfo>,
+    #[prost(string, tag = "2")]
+    pub next_after: ::prost::alloc::string::String,
+}
+/// A subject that is registered, has signed in, or was linked or named.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PersonInfo {
+    #[prost(string, tag = "1")]
+    pub subject: ::prost::alloc::string::String,
+    /// The person's other subjects.
+    #[prost(string, repeated, tag = "2")]
+    pub linked: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Empty if there is none, if it was erased, and for callers that may not read payloads or vote.
+    #[prost(string, tag = "3")]
+    pub display_name: ::prost::alloc::string::String,
+    /// The entry whose payload `name` holds the display name; 0 if there is none.
+    #[prost(uint64, tag = "4")]
+    pub name_seq: u64,
+    /// Whether the subject is a registered principal.
+    #[prost(bool, tag = "5")]
+    pub registered: bool,
+    #[prost(string, tag = "6")]
+    pub owner: ::prost::alloc::string::String,
+    /// The owner is the name of no principal, credential or person who has signed in.
+    #[prost(bool, tag = "7")]
+    pub owner_unknown: bool,
+    /// The disabled principal that stops this subject: itself, a linked subject or its address. Empty if it is enabled.
+    #[prost(string, tag = "8")]
+    pub disabled_by: ::prost::alloc::string::String,
+    /// The issuer of its latest sign-in.
+    #[prost(string, tag = "9")]
+    pub issuer: ::prost::alloc::string::String,
+    /// RFC 3339; empty if it has not signed in under kernel version 13 or later.
+    #[prost(string, tag = "10")]
+    pub last_sign_in: ::prost::alloc::string::String,
+    /// The credential roles with which it has signed in.
+    #[prost(string, repeated, tag = "11")]
+    pub credential_roles: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The policy roles that its groups gave it at its latest sign-in.
+    #[prost(string, repeated, tag = "12")]
+    pub policy_roles: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// Quotas that the request does not name keep their limits.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -8223,7 +8337,7 @@ pub mod control_client {
                 .insert(GrpcMethod::new("assent.v1.Control", "RecoverOperator"));
             self.inner.unary(req, path, codec).await
         }
-        /// Trusts a token issuer, or replaces the issuer of that name and ends its credentials. Needs kernel version 12.
+        /// Trusts a token issuer, or replaces the issuer of that name and ends the credentials that the new terms may not give. Needs kernel version 12.
         pub async fn set_issuer(
             &mut self,
             request: impl tonic::IntoRequest<super::SetIssuerRequest>,
@@ -8475,6 +8589,106 @@ pub mod control_client {
                 .insert(GrpcMethod::new("assent.v1.Control", "SetQuotas"));
             self.inner.unary(req, path, codec).await
         }
+        /// Records that two subjects are one person. Needs kernel version 13.
+        pub async fn link_subjects(
+            &mut self,
+            request: impl tonic::IntoRequest<super::LinkSubjectsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CommandResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Control/LinkSubjects",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Control", "LinkSubjects"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Separates a subject from its person. For calls that already wait, they remain one voter. Needs kernel version 13.
+        pub async fn unlink_subject(
+            &mut self,
+            request: impl tonic::IntoRequest<super::UnlinkSubjectRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CommandResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Control/UnlinkSubject",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Control", "UnlinkSubject"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Sets a person's display name. Needs kernel version 13.
+        pub async fn name_person(
+            &mut self,
+            request: impl tonic::IntoRequest<super::NamePersonRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CommandResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Control/NamePerson",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Control", "NamePerson"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Changes a principal's owner. The previous owner still cannot approve calls that already wait. Needs kernel version 13.
+        pub async fn set_owner(
+            &mut self,
+            request: impl tonic::IntoRequest<super::SetOwnerRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CommandResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Control/SetOwner",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Control", "SetOwner"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -8587,7 +8801,7 @@ pub mod control_server {
             let _ = request;
             Err(tonic::Status::unimplemented("this server does not implement the method"))
         }
-        /// Trusts a token issuer, or replaces the issuer of that name and ends its credentials. Needs kernel version 12.
+        /// Trusts a token issuer, or replaces the issuer of that name and ends the credentials that the new terms may not give. Needs kernel version 12.
         async fn set_issuer(
             &self,
             request: tonic::Request<super::SetIssuerRequest>,
@@ -8669,6 +8883,38 @@ pub mod control_server {
         async fn set_quotas(
             &self,
             request: tonic::Request<super::SetQuotasRequest>,
+        ) -> std::result::Result<tonic::Response<super::CommandResponse>, tonic::Status> {
+            let _ = request;
+            Err(tonic::Status::unimplemented("this server does not implement the method"))
+        }
+        /// Records that two subjects are one person. Needs kernel version 13.
+        async fn link_subjects(
+            &self,
+            request: tonic::Request<super::LinkSubjectsRequest>,
+        ) -> std::result::Result<tonic::Response<super::CommandResponse>, tonic::Status> {
+            let _ = request;
+            Err(tonic::Status::unimplemented("this server does not implement the method"))
+        }
+        /// Separates a subject from its person. For calls that already wait, they remain one voter. Needs kernel version 13.
+        async fn unlink_subject(
+            &self,
+            request: tonic::Request<super::UnlinkSubjectRequest>,
+        ) -> std::result::Result<tonic::Response<super::CommandResponse>, tonic::Status> {
+            let _ = request;
+            Err(tonic::Status::unimplemented("this server does not implement the method"))
+        }
+        /// Sets a person's display name. Needs kernel version 13.
+        async fn name_person(
+            &self,
+            request: tonic::Request<super::NamePersonRequest>,
+        ) -> std::result::Result<tonic::Response<super::CommandResponse>, tonic::Status> {
+            let _ = request;
+            Err(tonic::Status::unimplemented("this server does not implement the method"))
+        }
+        /// Changes a principal's owner. The previous owner still cannot approve calls that already wait. Needs kernel version 13.
+        async fn set_owner(
+            &self,
+            request: tonic::Request<super::SetOwnerRequest>,
         ) -> std::result::Result<tonic::Response<super::CommandResponse>, tonic::Status> {
             let _ = request;
             Err(tonic::Status::unimplemented("this server does not implement the method"))
@@ -9728,6 +9974,184 @@ pub mod control_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = SetQuotasSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Control/LinkSubjects" => {
+                    #[allow(non_camel_case_types)]
+                    struct LinkSubjectsSvc<T: Control>(pub Arc<T>);
+                    impl<
+                        T: Control,
+                    > tonic::server::UnaryService<super::LinkSubjectsRequest>
+                    for LinkSubjectsSvc<T> {
+                        type Response = super::CommandResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::LinkSubjectsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Control>::link_subjects(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = LinkSubjectsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Control/UnlinkSubject" => {
+                    #[allow(non_camel_case_types)]
+                    struct UnlinkSubjectSvc<T: Control>(pub Arc<T>);
+                    impl<
+                        T: Control,
+                    > tonic::server::UnaryService<super::UnlinkSubjectRequest>
+                    for UnlinkSubjectSvc<T> {
+                        type Response = super::CommandResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::UnlinkSubjectRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Control>::unlink_subject(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = UnlinkSubjectSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Control/NamePerson" => {
+                    #[allow(non_camel_case_types)]
+                    struct NamePersonSvc<T: Control>(pub Arc<T>);
+                    impl<
+                        T: Control,
+                    > tonic::server::UnaryService<super::NamePersonRequest>
+                    for NamePersonSvc<T> {
+                        type Response = super::CommandResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::NamePersonRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Control>::name_person(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = NamePersonSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Control/SetOwner" => {
+                    #[allow(non_camel_case_types)]
+                    struct SetOwnerSvc<T: Control>(pub Arc<T>);
+                    impl<T: Control> tonic::server::UnaryService<super::SetOwnerRequest>
+                    for SetOwnerSvc<T> {
+                        type Response = super::CommandResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SetOwnerRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Control>::set_owner(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = SetOwnerSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -12320,13 +12744,13 @@ pub struct ApprovalPolicyRequest {
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ApprovalPolicyResponse {
-    /// The tool's `description`, `category`, `risk_tier`, and `inputs` or `schema`, as a JSON object; empty if it is not declared.
+    /// The tool's `description`, `category`, `risk_tier`, `summary`, and `inputs` or `schema`, as a JSON object; empty if it is not declared.
     #[prost(string, tag = "1")]
     pub tool: ::prost::alloc::string::String,
     /// The id and reason of each rule that escalates.
     #[prost(message, repeated, tag = "2")]
     pub reasons: ::prost::alloc::vec::Vec<Detail>,
-    /// The roles that the bundle gives to the caller's subject.
+    /// The caller's policy roles, from the bundle and from its groups.
     #[prost(string, repeated, tag = "3")]
     pub caller_roles: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     /// The owners of the requesting subjects, who cannot approve. It includes the caller's subject if that may be the same person.
@@ -14341,7 +14765,7 @@ pub struct ListRequest {
     /// Page size, at most 1000; defaults to 100.
     #[prost(uint32, tag = "3")]
     pub limit: u32,
-    /// Filters runs, approvals and leases by subject.
+    /// Filters runs, approvals, leases and people by subject.
     #[prost(string, tag = "4")]
     pub subject: ::prost::alloc::string::String,
     /// Filters runs by mode and approvals by status.
@@ -14503,6 +14927,21 @@ pub struct ApprovalInfo {
     /// The reasons that budgets and Rego recorded with that decision. Only for approvers, admins and auditors.
     #[prost(string, repeated, tag = "27")]
     pub reasons: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The automated reviewers who must agree. They are not in `roles`, and do not count towards `required`.
+    #[prost(string, repeated, tag = "28")]
+    pub reviewers: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Those of them who have agreed. They are not in `agreed`.
+    #[prost(string, repeated, tag = "29")]
+    pub reviewed_by: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// What was left of each budget that the call would be charged to, when it escalated. Only for those who see `inputs`.
+    #[prost(string, repeated, tag = "30")]
+    pub budgets: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// While pending: the roles in which the caller can vote; empty if it cannot.
+    #[prost(string, repeated, tag = "31")]
+    pub caller_roles: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// While pending: whether the caller, under any of its subjects, has agreed.
+    #[prost(bool, tag = "32")]
+    pub caller_agreed: bool,
 }
 /// A fact, or a message of the user, that a policy has read.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -14516,6 +14955,9 @@ pub struct FactReference {
     /// Position of the outcome or step that supplied it; 0 for a whole table, or if the key was absent.
     #[prost(uint64, tag = "3")]
     pub seq: u64,
+    /// The value that the policy read, as JSON; empty if it was absent, or is a whole table or a message.
+    #[prost(string, tag = "4")]
+    pub value: ::prost::alloc::string::String,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct LeasesResponse {
@@ -15087,6 +15529,25 @@ pub mod state_client {
             req.extensions_mut().insert(GrpcMethod::new("assent.v1.State", "Usage"));
             self.inner.unary(req, path, codec).await
         }
+        /// A tenant's people and agents, or with `subject` only that one. Not for agents, reporters and reviewers.
+        pub async fn people(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListRequest>,
+        ) -> std::result::Result<tonic::Response<super::PeopleResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/assent.v1.State/People");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("assent.v1.State", "People"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -15219,6 +15680,14 @@ pub mod state_server {
             &self,
             request: tonic::Request<super::UsageRequest>,
         ) -> std::result::Result<tonic::Response<super::UsageResponse>, tonic::Status> {
+            let _ = request;
+            Err(tonic::Status::unimplemented("this server does not implement the method"))
+        }
+        /// A tenant's people and agents, or with `subject` only that one. Not for agents, reporters and reviewers.
+        async fn people(
+            &self,
+            request: tonic::Request<super::ListRequest>,
+        ) -> std::result::Result<tonic::Response<super::PeopleResponse>, tonic::Status> {
             let _ = request;
             Err(tonic::Status::unimplemented("this server does not implement the method"))
         }
@@ -15844,6 +16313,49 @@ pub mod state_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = UsageSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.State/People" => {
+                    #[allow(non_camel_case_types)]
+                    struct PeopleSvc<T: State>(pub Arc<T>);
+                    impl<T: State> tonic::server::UnaryService<super::ListRequest>
+                    for PeopleSvc<T> {
+                        type Response = super::PeopleResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as State>::people(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = PeopleSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -67,7 +67,7 @@ Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single,
 Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "name", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "token_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "SHA-256 of the token. The token itself is not sent." },
-Field { name: "role", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "agent, tenant-admin, approver, auditor, monitor, reporter, operator" },
+Field { name: "role", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "agent, tenant-admin, approver, auditor, monitor, reporter, reviewer, operator" },
 Field { name: "subject", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty for a tenant-wide credential." },
 ] };
 /// `RevokeCredentialRequest`.
@@ -140,7 +140,7 @@ service: "Admin", name: "RegisterPrincipal", path: "/assent.v1.Admin/RegisterPri
 input: &REGISTER_PRINCIPAL_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Admin.DisablePrincipal`.
 pub static ADMIN_DISABLE_PRINCIPAL: Method = Method {
-service: "Admin", name: "DisablePrincipal", path: "/assent.v1.Admin/DisablePrincipal", doc: "Denies all further requests of a principal; `Control.EnablePrincipal` reverses it.",
+service: "Admin", name: "DisablePrincipal", path: "/assent.v1.Admin/DisablePrincipal", doc: "Denies all further requests of a principal, and from kernel version 13 of all subjects of the same person; `Control.EnablePrincipal` reverses it.",
 input: &DISABLE_PRINCIPAL_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Admin.RegisterCredential`.
 pub static ADMIN_REGISTER_CREDENTIAL: Method = Method {
@@ -673,6 +673,8 @@ Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, cho
 Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The entry that commits to the payload. The payload's author may omit it for recent payloads." },
 Field { name: "subject", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The subject that the payload's author asserted; only with tenant-wide agent credentials." },
 Field { name: "with_key", number: 5, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Also requests the data key." },
+Field { name: "approval_id", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "For an approver: a waiting approval that it can answer. It may then read that call's arguments and its votes' notes; `seq` is required." },
+Field { name: "vote_seq", number: 7, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Alternatively, the entry of a vote of its own on that call." },
 ] };
 /// `PayloadResponse`.
 pub static PAYLOAD_RESPONSE: Message = Message {
@@ -1163,6 +1165,11 @@ Field { name: "lifetime_seconds", number: 10, kind: Kind::Uint32, label: Label::
 Field { name: "outlive_token", number: 11, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Credentials stay valid after their token has expired." },
 Field { name: "credentials_max", number: 12, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "The most live credentials of one subject, at most 100000; defaults to 10000." },
 Field { name: "trusted_email_claim", number: 13, kind: Kind::String, label: Label::Single, choice: None, doc: "A claim whose e-mail address counts as verified, for a provider that sends no `email_verified`." },
+Field { name: "policy_roles", number: 14, kind: Kind::Message(&ROLE_MAPPING), label: Label::Repeated, choice: None, doc: "Roles in policies that a claim, such as a group, gives. This field and the following need kernel version 13." },
+Field { name: "audience_claim", number: 15, kind: Kind::String, label: Label::Single, choice: None, doc: "The claim that must contain the audience, for tokens without `aud`. Defaults to `aud`." },
+Field { name: "userinfo", number: 16, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Nodes also read the claims of role mappings from the provider's UserInfo endpoint." },
+Field { name: "link_by_email", number: 17, kind: Kind::Bool, label: Label::Single, choice: None, doc: "A verified address also links the person to subjects outside this issuer that have the same address." },
+Field { name: "previous_urls", number: 18, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Earlier URLs of the same provider. Its people keep their subjects." },
 ] };
 /// `ClaimCondition`.
 pub static CLAIM_CONDITION: Message = Message {
@@ -1211,6 +1218,7 @@ Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, cho
 Field { name: "identity_token", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The issuer's JSON Web Token, at most 16 KiB. It is not recorded." },
 Field { name: "token_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "SHA-256 of the new bearer token, which the caller generates: 64 random lower-case hexadecimal characters." },
 Field { name: "role", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the first role that the token can get." },
+Field { name: "access_token", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "The access token that came with the ID token. It is sent only to the UserInfo endpoint of an issuer with `userinfo`, and is not recorded." },
 ] };
 /// `ExchangeTokenResponse`.
 pub static EXCHANGE_TOKEN_RESPONSE: Message = Message {
@@ -1234,7 +1242,7 @@ Field { name: "name", number: 3, kind: Kind::String, label: Label::Single, choic
 Field { name: "token_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "SHA-256 of the token. The token itself is not sent." },
 Field { name: "role", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "subject", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty for a tenant-wide credential." },
-Field { name: "expires", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "RFC 3339 in UTC with six fraction digits." },
+Field { name: "expires", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "RFC 3339." },
 ] };
 /// `ExpireCredentialRequest`.
 pub static EXPIRE_CREDENTIAL_REQUEST: Message = Message {
@@ -1242,7 +1250,60 @@ name: "ExpireCredentialRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "name", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "expires", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "RFC 3339 in UTC with six fraction digits." },
+Field { name: "expires", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "RFC 3339." },
+] };
+/// `LinkSubjectsRequest`.
+pub static LINK_SUBJECTS_REQUEST: Message = Message {
+name: "LinkSubjectsRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "subject", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "other", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Another subject of the same person." },
+] };
+/// `UnlinkSubjectRequest`.
+pub static UNLINK_SUBJECT_REQUEST: Message = Message {
+name: "UnlinkSubjectRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "subject", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+] };
+/// `NamePersonRequest`.
+pub static NAME_PERSON_REQUEST: Message = Message {
+name: "NamePersonRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "subject", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "display_name", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "At most 256 bytes. It is stored as a payload, which can be erased." },
+] };
+/// `SetOwnerRequest`.
+pub static SET_OWNER_REQUEST: Message = Message {
+name: "SetOwnerRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "subject", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "owner", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty for no owner." },
+] };
+/// `PeopleResponse`.
+pub static PEOPLE_RESPONSE: Message = Message {
+name: "PeopleResponse", doc: "", fields: &[
+Field { name: "people", number: 1, kind: Kind::Message(&PERSON_INFO), label: Label::Repeated, choice: None, doc: "" },
+Field { name: "next_after", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+] };
+/// `PersonInfo`.
+pub static PERSON_INFO: Message = Message {
+name: "PersonInfo", doc: "A subject that is registered, has signed in, or was linked or named.", fields: &[
+Field { name: "subject", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "linked", number: 2, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The person's other subjects." },
+Field { name: "display_name", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty if there is none, if it was erased, and for callers that may not read payloads or vote." },
+Field { name: "name_seq", number: 4, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The entry whose payload `name` holds the display name; 0 if there is none." },
+Field { name: "registered", number: 5, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Whether the subject is a registered principal." },
+Field { name: "owner", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "owner_unknown", number: 7, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The owner is the name of no principal, credential or person who has signed in." },
+Field { name: "disabled_by", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "The disabled principal that stops this subject: itself, a linked subject or its address. Empty if it is enabled." },
+Field { name: "issuer", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "The issuer of its latest sign-in." },
+Field { name: "last_sign_in", number: 10, kind: Kind::String, label: Label::Single, choice: None, doc: "RFC 3339; empty if it has not signed in under kernel version 13 or later." },
+Field { name: "credential_roles", number: 11, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The credential roles with which it has signed in." },
+Field { name: "policy_roles", number: 12, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The policy roles that its groups gave it at its latest sign-in." },
 ] };
 /// `SetQuotasRequest`.
 pub static SET_QUOTAS_REQUEST: Message = Message {
@@ -1512,7 +1573,7 @@ service: "Control", name: "RecoverOperator", path: "/assent.v1.Control/RecoverOp
 input: &RECOVER_OPERATOR_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Control.SetIssuer`.
 pub static CONTROL_SET_ISSUER: Method = Method {
-service: "Control", name: "SetIssuer", path: "/assent.v1.Control/SetIssuer", doc: "Trusts a token issuer, or replaces the issuer of that name and ends its credentials. Needs kernel version 12.",
+service: "Control", name: "SetIssuer", path: "/assent.v1.Control/SetIssuer", doc: "Trusts a token issuer, or replaces the issuer of that name and ends the credentials that the new terms may not give. Needs kernel version 12.",
 input: &SET_ISSUER_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Control.RemoveIssuer`.
 pub static CONTROL_REMOVE_ISSUER: Method = Method {
@@ -1550,9 +1611,25 @@ input: &OFFBOARD_TENANT_REQUEST, output: &OFFBOARD_TENANT_RESPONSE, streams_in: 
 pub static CONTROL_SET_QUOTAS: Method = Method {
 service: "Control", name: "SetQuotas", path: "/assent.v1.Control/SetQuotas", doc: "Sets or clears some of a tenant's quotas, or of the default quotas. Role: operator. Needs kernel version 13.",
 input: &SET_QUOTAS_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
+/// `Control.LinkSubjects`.
+pub static CONTROL_LINK_SUBJECTS: Method = Method {
+service: "Control", name: "LinkSubjects", path: "/assent.v1.Control/LinkSubjects", doc: "Records that two subjects are one person. Needs kernel version 13.",
+input: &LINK_SUBJECTS_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
+/// `Control.UnlinkSubject`.
+pub static CONTROL_UNLINK_SUBJECT: Method = Method {
+service: "Control", name: "UnlinkSubject", path: "/assent.v1.Control/UnlinkSubject", doc: "Separates a subject from its person. For calls that already wait, they remain one voter. Needs kernel version 13.",
+input: &UNLINK_SUBJECT_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
+/// `Control.NamePerson`.
+pub static CONTROL_NAME_PERSON: Method = Method {
+service: "Control", name: "NamePerson", path: "/assent.v1.Control/NamePerson", doc: "Sets a person's display name. Needs kernel version 13.",
+input: &NAME_PERSON_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
+/// `Control.SetOwner`.
+pub static CONTROL_SET_OWNER: Method = Method {
+service: "Control", name: "SetOwner", path: "/assent.v1.Control/SetOwner", doc: "Changes a principal's owner. The previous owner still cannot approve calls that already wait. Needs kernel version 13.",
+input: &SET_OWNER_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Control`.
 pub static CONTROL: Service = Service {
-name: "Control", doc: "Operational commands for operators and tenant admins. Each is recorded as a ledger entry.", methods: &[&CONTROL_ERASE_PAYLOAD, &CONTROL_CONFIGURE_TENANT, &CONTROL_SET_TENANT_DISABLED, &CONTROL_SET_KILL_SWITCH, &CONTROL_ACTIVATE_KERNEL_VERSION, &CONTROL_SET_RUNTIME_RULES, &CONTROL_ENABLE_PRINCIPAL, &CONTROL_SET_RETENTION, &CONTROL_RECORD_STORAGE_CHECK, &CONTROL_REQUEST_APPROVER_KEY, &CONTROL_CHANGE_SIGNERS, &CONTROL_RECOVER_OPERATOR, &CONTROL_SET_ISSUER, &CONTROL_REMOVE_ISSUER, &CONTROL_EXCHANGE_TOKEN, &CONTROL_REGISTER_EXPIRING_CREDENTIAL, &CONTROL_EXPIRE_CREDENTIAL, &CONTROL_PLACE_HOLD, &CONTROL_RELEASE_HOLD, &CONTROL_CONFIGURE_RETENTION, &CONTROL_OFFBOARD_TENANT, &CONTROL_SET_QUOTAS] };
+name: "Control", doc: "Operational commands for operators and tenant admins. Each is recorded as a ledger entry.", methods: &[&CONTROL_ERASE_PAYLOAD, &CONTROL_CONFIGURE_TENANT, &CONTROL_SET_TENANT_DISABLED, &CONTROL_SET_KILL_SWITCH, &CONTROL_ACTIVATE_KERNEL_VERSION, &CONTROL_SET_RUNTIME_RULES, &CONTROL_ENABLE_PRINCIPAL, &CONTROL_SET_RETENTION, &CONTROL_RECORD_STORAGE_CHECK, &CONTROL_REQUEST_APPROVER_KEY, &CONTROL_CHANGE_SIGNERS, &CONTROL_RECOVER_OPERATOR, &CONTROL_SET_ISSUER, &CONTROL_REMOVE_ISSUER, &CONTROL_EXCHANGE_TOKEN, &CONTROL_REGISTER_EXPIRING_CREDENTIAL, &CONTROL_EXPIRE_CREDENTIAL, &CONTROL_PLACE_HOLD, &CONTROL_RELEASE_HOLD, &CONTROL_CONFIGURE_RETENTION, &CONTROL_OFFBOARD_TENANT, &CONTROL_SET_QUOTAS, &CONTROL_LINK_SUBJECTS, &CONTROL_UNLINK_SUBJECT, &CONTROL_NAME_PERSON, &CONTROL_SET_OWNER] };
 /// `MemoryAct`.
 pub static MEMORY_ACT: Message = Message {
 name: "MemoryAct", doc: "The subject and namespace of a memory access.", fields: &[
@@ -1954,9 +2031,9 @@ Field { name: "approval_id", number: 2, kind: Kind::String, label: Label::Single
 /// `ApprovalPolicyResponse`.
 pub static APPROVAL_POLICY_RESPONSE: Message = Message {
 name: "ApprovalPolicyResponse", doc: "", fields: &[
-Field { name: "tool", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The tool's `description`, `category`, `risk_tier`, and `inputs` or `schema`, as a JSON object; empty if it is not declared." },
+Field { name: "tool", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The tool's `description`, `category`, `risk_tier`, `summary`, and `inputs` or `schema`, as a JSON object; empty if it is not declared." },
 Field { name: "reasons", number: 2, kind: Kind::Message(&DETAIL), label: Label::Repeated, choice: None, doc: "The id and reason of each rule that escalates." },
-Field { name: "caller_roles", number: 3, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The roles that the bundle gives to the caller's subject." },
+Field { name: "caller_roles", number: 3, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The caller's policy roles, from the bundle and from its groups." },
 Field { name: "owners", number: 4, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The owners of the requesting subjects, who cannot approve. It includes the caller's subject if that may be the same person." },
 ] };
 /// `ReadMessageRequest`.
@@ -2141,7 +2218,7 @@ name: "ListRequest", doc: "", fields: &[
 Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the caller's tenant." },
 Field { name: "after", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Only names after this one, usually the last name of the previous page." },
 Field { name: "limit", number: 3, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "Page size, at most 1000; defaults to 100." },
-Field { name: "subject", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Filters runs, approvals and leases by subject." },
+Field { name: "subject", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Filters runs, approvals, leases and people by subject." },
 Field { name: "status", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "Filters runs by mode and approvals by status." },
 ] };
 /// `RunsResponse`.
@@ -2227,6 +2304,11 @@ Field { name: "question", number: 24, kind: Kind::String, label: Label::Single, 
 Field { name: "answer", number: 25, kind: Kind::String, label: Label::Single, choice: None, doc: "The agent's answer to that question. Only for approvers, admins and auditors." },
 Field { name: "facts", number: 26, kind: Kind::Message(&FACT_REFERENCE), label: Label::Repeated, choice: None, doc: "The facts that the escalating decision relied on, until the call starts. Only for approvers, admins and auditors." },
 Field { name: "reasons", number: 27, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The reasons that budgets and Rego recorded with that decision. Only for approvers, admins and auditors." },
+Field { name: "reviewers", number: 28, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The automated reviewers who must agree. They are not in `roles`, and do not count towards `required`." },
+Field { name: "reviewed_by", number: 29, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Those of them who have agreed. They are not in `agreed`." },
+Field { name: "budgets", number: 30, kind: Kind::String, label: Label::Repeated, choice: None, doc: "What was left of each budget that the call would be charged to, when it escalated. Only for those who see `inputs`." },
+Field { name: "caller_roles", number: 31, kind: Kind::String, label: Label::Repeated, choice: None, doc: "While pending: the roles in which the caller can vote; empty if it cannot." },
+Field { name: "caller_agreed", number: 32, kind: Kind::Bool, label: Label::Single, choice: None, doc: "While pending: whether the caller, under any of its subjects, has agreed." },
 ] };
 /// `FactReference`.
 pub static FACT_REFERENCE: Message = Message {
@@ -2234,6 +2316,7 @@ name: "FactReference", doc: "A fact, or a message of the user, that a policy has
 Field { name: "fact", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The fact's name; empty for a message of the user." },
 Field { name: "key", number: 2, kind: Kind::String, label: Label::Optional, choice: None, doc: "Absent if the policy read the whole table; empty for a fact without keys." },
 Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Position of the outcome or step that supplied it; 0 for a whole table, or if the key was absent." },
+Field { name: "value", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The value that the policy read, as JSON; empty if it was absent, or is a whole table or a message." },
 ] };
 /// `LeasesResponse`.
 pub static LEASES_RESPONSE: Message = Message {
@@ -2409,8 +2492,12 @@ input: &QUOTAS_REQUEST, output: &QUOTAS_RESPONSE, streams_in: false, streams_out
 pub static STATE_USAGE: Method = Method {
 service: "State", name: "Usage", path: "/assent.v1.State/Usage", doc: "Tenants' calls, stored bytes and refusals per day, and their current use of each quota. For operators, tenant admins, auditors and monitors.",
 input: &USAGE_REQUEST, output: &USAGE_RESPONSE, streams_in: false, streams_out: false };
+/// `State.People`.
+pub static STATE_PEOPLE: Method = Method {
+service: "State", name: "People", path: "/assent.v1.State/People", doc: "A tenant's people and agents, or with `subject` only that one. Not for agents, reporters and reviewers.",
+input: &LIST_REQUEST, output: &PEOPLE_RESPONSE, streams_in: false, streams_out: false };
 /// `State`.
 pub static STATE: Service = Service {
-name: "State", doc: "Paginated lists of the current state, ordered by name. A tenant's callers see their tenant; the ledger's auditors, operators and monitors see any.", methods: &[&STATE_RUNS, &STATE_ACTIVE_BUNDLES, &STATE_APPROVALS, &STATE_LEASES, &STATE_INTENTS, &STATE_PRINCIPALS, &STATE_KILL_SWITCHES, &STATE_SIGNALS, &STATE_TENANTS, &STATE_CREDENTIALS, &STATE_ISSUERS, &STATE_QUOTAS, &STATE_USAGE] };
+name: "State", doc: "Paginated lists of the current state, ordered by name. A tenant's callers see their tenant; the ledger's auditors, operators and monitors see any.", methods: &[&STATE_RUNS, &STATE_ACTIVE_BUNDLES, &STATE_APPROVALS, &STATE_LEASES, &STATE_INTENTS, &STATE_PRINCIPALS, &STATE_KILL_SWITCHES, &STATE_SIGNALS, &STATE_TENANTS, &STATE_CREDENTIALS, &STATE_ISSUERS, &STATE_QUOTAS, &STATE_USAGE, &STATE_PEOPLE] };
 /// Every service.
 pub static SERVICES: &[&Service] = &[&ADMIN, &APPROVALS, &ARCHIVE, &LEDGER, &EXECUTION, &BATCH, &CAPABILITIES, &CLUSTER, &CONTROL, &MEMORY, &MESSAGES, &PEER, &QUERY, &RUNS, &SIGNALS, &STATE];

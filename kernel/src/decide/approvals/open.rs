@@ -36,7 +36,7 @@ pub(in crate::decide) fn attach<S: StateRead>(
     let Some(subject) = body.subject.clone() else { return };
     let tenant = &asked.caller.tenant;
     let need = need.unwrap_or_default();
-    if need.required > APPROVERS_MAX as u32 && Version::in_force(ctx.state).checks_stored_limits() {
+    if need.required + need.reviewers() > APPROVERS_MAX as u32 && Version::in_force(ctx.state).checks_stored_limits() {
         // No approval could collect these votes.
         return deny(body, ReasonCode::PolicyError);
     }
@@ -45,6 +45,10 @@ pub(in crate::decide) fn attach<S: StateRead>(
         body.codes.push(ReasonCode::SignaturesRequired);
     }
     let is_signed = body.codes.contains(&ReasonCode::SignaturesRequired);
+    if is_signed && need.reviewers() > 0 {
+        // A reviewer has no key.
+        return deny(body, ReasonCode::PolicyError);
+    }
     let has_lifecycle = Version::in_force(ctx.state).has_call_lifecycle();
     let is_as_strict = |(id, _): &(String, String)| !is_signed || signatures::are_demanded(ctx.state, tenant, id);
     if let Some((id, call)) = waits_already(ctx, asked, &need).filter(is_as_strict) {
@@ -82,7 +86,7 @@ pub(in crate::decide) fn attach<S: StateRead>(
         fields: texts(&need.fields),
         policy: policy_hash(ctx.state, tenant, &body.environment),
         request_commitment: body.request_commitment,
-        required: need.required.clamp(1, APPROVERS_MAX as u32),
+        required: need.required.clamp(u32::from(need.reviewers() == 0), APPROVERS_MAX as u32),
         roles: texts(&need.roles),
         subject,
         tool: body.tool.clone(),

@@ -3,12 +3,14 @@
 use std::sync::Arc;
 
 use assent_ledger::ids::{TenantId, Time};
+use assent_ledger::subject::reviewer_role;
 
 use super::anew::{WaitedCall, active, decide_anew, name_call};
-use super::consent::{Consent, grant_deadline, is_enough, is_stopped, is_stopped_personally, still_counts};
+use super::consent::{Consent, grant_deadline, is_enough, still_counts};
+use super::eligibility::{Ballot, Voter, is_automated, people};
 use super::policy_change::{Requirement, is_older, kept_modification, requirement};
 use super::signatures::{self, VoteProof};
-use super::{approval, conditions, eligibility, stricter};
+use super::{approval, conditions, stricter};
 use crate::bundle::Work;
 use crate::bundle::{ApprovalNeed, CompiledBundle};
 use crate::command::{ApprovalAction, ApprovalCommand, Caller, Role, VerifiedIdentity};
@@ -16,7 +18,7 @@ use crate::decide::call::CallRequest;
 use crate::decide::context::Context;
 use crate::decide::control::{is_erased, killed};
 use crate::decide::grants::{quarantined, reason};
-use crate::decide::people::{may_be_same, once_each};
+use crate::decide::people::is_disabled_person;
 use crate::event::{
     Binding, Event, EventBody, HitlDecision, MODIFIED_ROLE, PayloadIntent, QUESTION_ROLE, REFUSAL_ROLE, VoidReason,
 };
@@ -39,6 +41,15 @@ struct AnsweredApproval<'a> {
 }
 
 impl AnsweredApproval<'_> {
+    fn ballot<'a, S: StateRead>(&'a self, ctx: &Context<'a, S>) -> Ballot<'a, S> {
+        Ballot::of(ctx.state, self.tenant, &self.command.approval, &self.known)
+    }
+
+    /// How many people have agreed, whether or not their votes still count.
+    fn votes(&self) -> usize {
+        self.known.votes.iter().filter(|vote| !is_automated(&vote.roles)).count()
+    }
+
     /// The bundle that decides where the call is made.
     fn bundle<S: StateRead>(&self, ctx: &Context<'_, S>) -> Option<Arc<CompiledBundle>> {
         active(ctx, self.tenant, &self.known.environment)
@@ -72,12 +83,11 @@ pub(in crate::decide) fn resolve<S: StateRead>(
             // Somebody may have come too late: then the approval ends here, and not only with the next tick.
             let late = code == ReasonCode::ApprovalExpired && answer.known.status == ApprovalStatus::Pending;
             let status = if late { ApprovalStatus::Expired } else { answer.known.status };
-            let votes = answer.known.votes.len();
+            let votes = answer.votes();
             return Ok(vec![heard(ctx, &answer, Heard { code, counted: false, status, roles: Vec::new(), votes })]);
         }
     };
-    let plain =
-        |code, status| Heard { code, counted: true, status, roles: Vec::new(), votes: answer.known.votes.len() };
+    let plain = |code, status| Heard { code, counted: true, status, roles: Vec::new(), votes: answer.votes() };
     if let Some(why) = void(ctx, &answer).filter(|_| answer.known.status == ApprovalStatus::Pending) {
         let heard_now = Heard { counted: false, ..plain(ReasonCode::ApprovalVoid, ApprovalStatus::Void) };
         return Ok(vec![heard(ctx, &answer, heard_now), voided(ctx, &answer, why)]);
@@ -105,19 +115,20 @@ fn may_answer<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'_>)
         ApprovalStatus::Expired => return Err(ReasonCode::ApprovalExpired),
         ApprovalStatus::Void => return Err(ReasonCode::ApprovalVoid),
     }
-    // A credential that several people share cannot show that they are several.
-    let person = ctx.command.caller.subject.as_deref().ok_or(ReasonCode::ApproverNotPermitted)?;
+    let voter = Voter::of(&ctx.command.caller).ok_or(ReasonCode::ApproverNotPermitted)?;
+    let ballot = answer.ballot(ctx);
+    let person = ballot.person(voter.subject);
     // The tenant's kill switch stops every principal, and an incident is when approvers most need to deny.
-    let is_exempt = is_denial(answer) && has_lifecycle(ctx) && !is_stopped_personally(ctx.state, answer.tenant, person);
-    if is_stopped(ctx.state, answer.tenant, person) && !is_exempt {
+    let is_halted = killed(ctx.state, answer.tenant, [], None).is_some() && !(is_denial(answer) && has_lifecycle(ctx));
+    // Other arguments need a person's judgement.
+    let is_rewrite = voter.role == Role::Reviewer && matches!(answer.command.action, ApprovalAction::Modify(_));
+    if is_halted || is_rewrite || person.is_stopped(ctx.state, answer.tenant) {
         return Err(ReasonCode::ApproverNotPermitted);
     }
-    let bundle = answer.bundle(ctx);
-    let bundle = bundle.as_deref();
-    if eligibility::is_involved(ctx.state, answer.tenant, known, bundle, person) {
+    if ballot.is_involved(&person) {
         return Err(ReasonCode::SeparationOfDuties);
     }
-    let held = eligibility::roles(known, bundle, person, ctx.command.caller.role == Role::Approver);
+    let held = ballot.roles(voter);
     if held.is_empty() { Err(ReasonCode::ApproverNotPermitted) } else { Ok(held) }
 }
 
@@ -140,6 +151,7 @@ fn void<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'_>) -> Op
     let enabled = |subject: &str| {
         let principal = ctx.state.get(&StateKey::Principal((*tenant).clone(), subject.to_owned()));
         matches!(principal.as_deref(), Some(Record::Principal(principal)) if !principal.disabled)
+            && !is_disabled_person(ctx.state, tenant, subject)
     };
     if !subjects().all(enabled) {
         return Some(VoidReason::Stopped);
@@ -184,7 +196,7 @@ fn agreed<S: StateRead>(
 ) -> Result<Vec<Event>, Refusal> {
     let call = ctx.state.get(&StateKey::PendingCall(answer.tenant.clone(), answer.command.approval.clone()));
     let Some(Record::PendingCall(call)) = call.as_deref() else { return Err(Refusal::ApprovalUnknown) };
-    let votes = answer.known.votes.len();
+    let votes = answer.votes();
     let refuse = |code| Heard { code, counted: false, status: ApprovalStatus::Pending, roles: Vec::new(), votes };
     if is_superseded(ctx, answer, call)
         && let Some(events) = under_another_policy(ctx, answer, call)?
@@ -203,10 +215,12 @@ fn agreed<S: StateRead>(
     let before: &[Vote] = if modify { &[] } else { &answer.known.votes };
     let counts = |vote: &&Vote| still_counts(ctx.state, answer.tenant, &answer.command.approval, vote);
     let before: Vec<&Vote> = before.iter().filter(counts).collect();
-    if before.iter().any(|vote| may_be_same(ctx.state, answer.tenant, &vote.approver, &answer.approver)) {
+    let ballot = answer.ballot(ctx);
+    let voter = ballot.person(&answer.approver);
+    if before.iter().any(|vote| ballot.person(&vote.approver).may_be(&voter)) {
         return Ok(vec![heard(ctx, answer, refuse(ReasonCode::ApproverNotPermitted))]);
     }
-    let before = once_each(ctx.state, answer.tenant, before);
+    let before = ballot.once_each(before);
     let mut all = if modify { Vec::new() } else { answer.known.conditions.clone() };
     all.extend(answer.command.conditions.iter().cloned());
     all.sort();
@@ -221,7 +235,7 @@ fn agreed<S: StateRead>(
     }
     let held: Vec<String> = roles.iter().chain(before.iter().flat_map(|vote| &vote.roles)).cloned().collect();
     let bundle = answer.bundle(ctx);
-    let votes = before.len() + 1;
+    let votes = people(&before) + usize::from(!is_automated(&roles));
     if !is_enough(ctx, answer.tenant, &answer.known, bundle.as_deref(), (votes, &held)) {
         let (code, status) = (ReasonCode::ApprovalRequired, ApprovalStatus::Pending);
         return counted(ctx, answer, Heard { code, counted: true, status, roles, votes });
@@ -331,7 +345,7 @@ fn under_another_policy<S: StateRead>(
     answer: &AnsweredApproval<'_>,
     call: &PendingCall,
 ) -> Result<Option<Vec<Event>>, Refusal> {
-    let (code, status, votes) = (ReasonCode::ApprovalVoid, ApprovalStatus::Void, answer.known.votes.len());
+    let (code, status, votes) = (ReasonCode::ApprovalVoid, ApprovalStatus::Void, answer.votes());
     let first = heard(ctx, answer, Heard { code, counted: false, status, roles: Vec::new(), votes });
     let mut events = vec![first, voided(ctx, answer, VoidReason::Policy)];
     let modified = kept_modification(ctx.state, answer.tenant, (&answer.command.approval, &answer.known), call);
@@ -419,7 +433,8 @@ fn heard<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'_>, hear
         decision: known.decision.clone(),
         expires: None,
         required: known.required,
-        roles: heard.roles,
+        // No vote of a reviewer must look like a person's, whether or not it counts.
+        roles: if ctx.command.caller.role == Role::Reviewer { vec![reviewer_role(approver)] } else { heard.roles },
         status: heard.status,
         subject: known.subject.clone(),
         tool: known.tool.clone(),

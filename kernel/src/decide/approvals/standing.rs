@@ -5,6 +5,7 @@ use assent_ledger::ids::{Seq, Time};
 
 use super::anew::{WaitedCall, decide_anew};
 use super::consent::{Consent, counting_votes, is_enough};
+use super::eligibility::people;
 use super::policy_change::{Requirement, covers, is_older, kept_modification, requirement};
 use super::{anew, approval, binding, conditions, policy_hash, voided};
 use crate::bundle::ApprovalNeed;
@@ -67,12 +68,12 @@ impl StandingApproval {
         let votes = counting_votes(ctx.state, tenant, &self.standing.approval, &known.votes);
         let roles: Vec<String> = votes.iter().flat_map(|vote| &vote.roles).cloned().collect();
         let bundle = anew::active(ctx, tenant, &known.environment);
-        if !is_enough(ctx, tenant, known, bundle.as_deref(), (votes.len(), &roles)) {
+        if !is_enough(ctx, tenant, known, bundle.as_deref(), (people(&votes), &roles)) {
             return None;
         }
         let args = parse_object(self.pending.modified.as_ref().unwrap_or(&asked.evaluate.inputs)).ok()?;
         let terms = conditions::terms(&known.conditions, &args)?;
-        let votes = u32::try_from(votes.len()).unwrap_or(u32::MAX);
+        let votes = u32::try_from(people(&votes)).unwrap_or(u32::MAX);
         let is_charged = Version::in_force(ctx.state).has_call_lifecycle()
             && self.standing.decision.is_some()
             && !ApprovalDetailsRecord::of(ctx.state, tenant, &self.standing.approval).is_grant

@@ -41,7 +41,8 @@ impl Claim {
         self.amount > left || (left.0 == 0 && self.is_estimate)
     }
 
-    /// An approver who lowers an amount until it fits has not agreed to exceed the budget, and none has agreed to exceed it by more.
+    /// An approver who lowers an amount until it fits has not agreed to exceed the budget, and none has agreed that more of this amount
+    /// exceeds it than was shown.
     fn is_covered_by(&self, shown: &ExceededBudget) -> bool {
         (&shown.id, shown.holder) == (&self.budget.id, self.budget.holder)
             && self.exceeds(shown.left)

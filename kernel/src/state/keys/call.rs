@@ -59,6 +59,8 @@ record! {
         pub answer: Option<Seq>,
         /// The digest of its call, while that is stored. One tick can end hundreds of approvals, and must not parse their calls.
         pub call: Option<Hash>,
+        /// Position of the decision with which its call began to wait; 0 if that was before version 13.
+        pub began: Seq,
         /// The digest of the facts that its call's decision has relied on; zeros if that has no payload `facts`.
         pub facts: Hash as Appended,
         /// It must be the default without `facts`, which precedes it in the encoding.

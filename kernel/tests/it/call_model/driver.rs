@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use assent_kernel::bundle::bundle_hash;
 use assent_kernel::command::{
     ApprovalAction, ApprovalCommand, Caller, Command, CommandBody, Complete, Completion, ControlCommand, Evaluate,
-    ExecutionCommand, KillTarget, OfferedSource, QuestionAnswer, Redeem, Role, RunRequest,
+    ExecutionCommand, KillTarget, OfferedSource, QuestionAnswer, Redeem, Role, RunRequest, TokenGrants,
 };
 use assent_kernel::decide::request_hash;
 use assent_kernel::event::{END_USER_ROLE, EventBody, INPUT_ROLE, REPLACEMENT_ROLE};
@@ -17,8 +17,10 @@ use assent_kernel::verdict::Verdict;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, Time};
 
-use super::history::{APPROVERS, CONVERSATIONS, Conduct, Policy, Switch, Terms, Vote};
+use super::history::{APPROVERS, CONVERSATIONS, Change, Conduct, Policy, Switch, Terms, Vote};
+use super::people::{IDENTITIES, subject};
 use super::state::{Effect, Origin, Step};
+use crate::issuers::persons::{link, own, provider, signing_in, switch, trust, unlink};
 use crate::support::*;
 
 pub const AGENT: &str = "agent-1";
@@ -48,6 +50,8 @@ pub struct Driver {
     version: u32,
     terms: Terms,
     handles: BTreeMap<usize, Handle>,
+    /// The latest credential of each identity that has signed in.
+    sign_ins: BTreeMap<usize, Caller>,
     /// The amounts that decisions have put in the place of the agent's.
     replacements: BTreeMap<Seq, Vec<u8>>,
     /// The amount in each payload of arguments.
@@ -70,6 +74,7 @@ impl Driver {
             version,
             terms,
             handles: BTreeMap::new(),
+            sign_ins: BTreeMap::new(),
             replacements: BTreeMap::new(),
             amounts: BTreeMap::new(),
             executions: BTreeMap::new(),
@@ -80,6 +85,10 @@ impl Driver {
         for caller in (0..APPROVERS.len()).map(|at| driver.approver(at)).chain([driver.agent()]) {
             world.must(admin(of), credential_of(&caller));
         }
+        if terms == Terms::People {
+            world.must(admin(of), trust(of, provider("staff"), |_| {}));
+            (0..IDENTITIES).for_each(|identity| _ = world.must(admin(of), register(of, &subject(identity))));
+        }
         driver.perform(world, &Step::Activate { policy: Policy::FIRST, revision: 0 }, 0);
         driver
     }
@@ -89,7 +98,28 @@ impl Driver {
     }
 
     fn approver(&self, at: usize) -> Caller {
-        Caller { role: Role::Approver, ..agent(self.tenant, Some(APPROVERS[at])) }
+        let fixed = || Caller { role: Role::Approver, ..agent(self.tenant, Some(APPROVERS[at])) };
+        self.sign_ins.get(&at).cloned().unwrap_or_else(fixed)
+    }
+
+    /// Returns whether the ledger has accepted the change.
+    fn change(&mut self, world: &mut World, identity: usize, change: Change) -> bool {
+        let (of, own_subject) = (self.tenant, subject(identity));
+        let body = match change {
+            Change::SignIn { is_in_group } => {
+                let roles = Vec::from_iter(is_in_group.then(|| "treasury".to_owned()));
+                let grants = TokenGrants::new(vec![token(APPROVERS[identity / 2])], roles);
+                let (body, caller) = signing_in(world, (of, &own_subject, Role::Approver), None, grants);
+                let is_accepted = !matches!(world.send(node(), body), CommandAnswer::Refused(_));
+                self.sign_ins.extend(is_accepted.then_some((identity, caller)));
+                return is_accepted;
+            }
+            Change::Leave | Change::Return => switch(of, &own_subject, change == Change::Leave),
+            Change::Link => link(of, &own_subject, &subject(identity ^ 1)),
+            Change::Unlink => unlink(of, &own_subject),
+            Change::Own => own(of, AGENT, Some(&own_subject)),
+        };
+        !matches!(world.send(admin(of), body), CommandAnswer::Refused(_))
     }
 
     /// Performs a step. `at` is only the name under which the call's ids are kept.
@@ -110,7 +140,14 @@ impl Driver {
                 return self.call(world, Command { stamp, ..first }, at, *conduct);
             }
             Step::Redeem { .. } => return self.run(world, at, Conduct::Succeed),
-            Step::Vote { approver, vote, .. } => return self.vote(world, at, *approver, *vote),
+            Step::Person { identity, change } => return Effect::Counted(self.change(world, *identity, *change)),
+            Step::Vote { approver, vote, is_in_group, .. } => {
+                // Somebody whose renewal is refused tries the credential that they have.
+                if self.terms == Terms::People {
+                    self.change(world, *approver, Change::SignIn { is_in_group: *is_in_group });
+                }
+                return self.vote(world, at, *approver, *vote);
+            }
             Step::Settle { call } => {
                 let Redeem { decision_id, seq, .. } = self.handles[call].token.clone().unwrap().0;
                 self.executions.get_mut(call).unwrap().may_have_paid = false;

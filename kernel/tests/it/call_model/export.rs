@@ -33,7 +33,12 @@ fn described(step: &Step) -> Option<Value> {
             json!({"do": if *engaged { "engage" } else { "release" }, "switch": word(switch)})
         }
         Step::CloseRun { run } => json!({"do": "close", "run": run}),
-        Step::Resend { .. } | Step::Redeem { .. } | Step::Settle { .. } | Step::Erase { .. } | Step::LookUp { .. } => {
+        Step::Resend { .. }
+        | Step::Redeem { .. }
+        | Step::Settle { .. }
+        | Step::Erase { .. }
+        | Step::LookUp { .. }
+        | Step::Person { .. } => {
             return None;
         }
     })

@@ -25,6 +25,23 @@ pub enum Terms {
     Contract,
     /// The cap is a budget. Each end user has another, and gets no refund after a look-up has found their account frozen.
     Facts,
+    /// As `Contract`, but approvers sign in, need a role from a group, and come and go.
+    People,
+}
+
+/// What happens to one of a person's two identities.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Change {
+    /// It joins, or moves into or out of the group. Its token links it to the other identity.
+    SignIn {
+        is_in_group: bool,
+    },
+    Leave,
+    Return,
+    Link,
+    Unlink,
+    /// It becomes the agent's owner.
+    Own,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -51,8 +68,9 @@ impl Policy {
     pub fn source(self, terms: Terms, revision: usize) -> String {
         let Policy { threshold, approvers, limit, binds_to_run } = self;
         let binding = if binds_to_run { ", bind_to_run: true" } else { "" };
+        let role = if terms == Terms::People { ", role: treasury" } else { "" };
         let (tool, caps, rules) = match terms {
-            Terms::Contract => (
+            Terms::Contract | Terms::People => (
                 "",
                 format!(
                     "contract: [{{id: daily, tools: [refund], require: [{{sum: amount, per: day, op: '<=', value: {CAP}}}]}}]"
@@ -81,7 +99,7 @@ approvals: {{expires_seconds: 3600{binding}}}
 {caps}
 rules:{rules}
   - {{id: limit, match: {{parameters: {{amount: {{min: {limit}}}}}}}, decision: deny}}
-  - {{id: large, match: {{parameters: {{amount: {{min: {threshold}}}}}}}, decision: escalate, approval: {{required: {approvers}}}}}
+  - {{id: large, match: {{parameters: {{amount: {{min: {threshold}}}}}}}, decision: escalate, approval: {{required: {approvers}{role}}}}}
   - {{id: rest, match: {{}}, decision: allow}}
 "
         )
@@ -158,6 +176,10 @@ pub enum Action {
         conversation: usize,
         is_frozen: bool,
     },
+    Person {
+        identity: usize,
+        change: Change,
+    },
     Activate(Policy),
     /// Engages a switch; the next such action releases it.
     Toggle(Switch),
@@ -182,6 +204,9 @@ pub fn generate(seed: u64, terms: Terms, steps: usize) -> History {
     let is_left_out = |at: usize| terms == Terms::Facts && CONVERSATIONS[at].run.is_none();
     let conversations = conversations.map(|at| at + usize::from(is_left_out(at)));
     let amounts = [dice.pick(&[400, 600]), dice.pick(&[200, 400, 600, 700]), dice.pick(&[-500, 100, 200, 250, 950])];
+    if terms == Terms::People {
+        return with_people(&mut dice, steps, conversations[0]);
+    }
     let mut history = History::new();
     while history.len() < steps {
         let tenant = usize::from(dice.below(8) == 0);
@@ -197,6 +222,32 @@ pub fn generate(seed: u64, terms: Terms, steps: usize) -> History {
             history.extend((0..dice.below(3)).map(|_| (tenant, self::action(&mut dice, &conversations, &amounts))));
             history.push((tenant, action));
         }
+    }
+    history
+}
+
+/// A history about few calls, so that people change while the calls wait.
+fn with_people(dice: &mut Dice, steps: usize, conversation: usize) -> History {
+    use Change::*;
+    let [joins, moves] = [true, false].map(|is_in_group| SignIn { is_in_group });
+    let two = Action::Activate(Policy { approvers: 2, ..Policy::FIRST });
+    let first = [0, 2, 4, 1].map(|identity| Action::Person { identity, change: joins });
+    let mut history: History = first.into_iter().chain([two]).map(|action| (0, action)).collect();
+    while history.len() < 2 * steps {
+        let identity = dice.pick(&[0, 0, 1, 1, 2, 2, 3, 4, 5]);
+        let action = match (dice.below(3), action(dice, &[conversation], &[300, 310])) {
+            (0, _) => {
+                let change = dice.pick(&[joins, joins, moves, Leave, Return, Return, Link, Unlink, Own]);
+                Action::Person { identity, change }
+            }
+            (_, Action::Vote { back, vote: Vote::Modify(_) | Vote::Approve, .. }) => {
+                Action::Vote { back, approver: identity, vote: Vote::Approve }
+            }
+            (_, Action::Vote { back, vote, .. }) => Action::Vote { back, approver: identity, vote },
+            (_, Action::Toggle(_)) => Action::Restart,
+            (_, other) => other,
+        };
+        history.push((usize::from(dice.below(8) == 0), action));
     }
     history
 }

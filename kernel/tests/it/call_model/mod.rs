@@ -8,6 +8,7 @@ mod driver;
 mod export;
 mod history;
 mod model;
+mod people;
 mod state;
 mod views;
 
@@ -93,7 +94,7 @@ impl Trial {
                 *customers.entry((ran.day, ran.user)).or_default() += ran.amount.max(0);
             }
             assert!(
-                model.terms == Terms::Contract || customers.values().all(|paid| *paid <= CUSTOMER_CAP),
+                model.terms != Terms::Facts || customers.values().all(|paid| *paid <= CUSTOMER_CAP),
                 "{customers:?}"
             );
             assert!(days.values().all(|paid| *paid <= CAP), "{days:?}");
@@ -156,6 +157,8 @@ fn shrink(version: (u32, Terms), mut history: History) -> Option<(History, Misma
 /// Plays every second history, so that the two halves can run concurrently.
 fn play_part(part: u64, terms: Terms) {
     let seeds: u64 = std::env::var("ASSENT_SEEDS").map_or(2_000, |count| count.parse().unwrap());
+    // Those with people are twice as long.
+    let seeds = if terms == Terms::People { seeds / 4 } else { seeds };
     let mut states = BTreeSet::new();
     for seed in (part..seeds).step_by(2) {
         let (history, mut trial) = (generate(seed, terms, STEPS), Trial::new((13, terms)));
@@ -179,6 +182,12 @@ fn the_kernel_follows_the_model_with_a_contract() {
 #[test]
 fn the_kernel_follows_the_model_with_facts_and_keyed_budgets() {
     play_part(1, Terms::Facts);
+}
+
+/// Nobody counts twice, approves the call of an agent that they own, or votes after leaving or without their group.
+#[test]
+fn the_kernel_follows_the_model_while_people_join_move_and_leave() {
+    play_part(0, Terms::People);
 }
 
 /// A history without what version 12 would refuse.

@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::history::{Action, CAP, CONVERSATIONS, CUSTOMER_CAP, Conduct, Policy, Switch, Terms, Vote};
+use super::history::{Action, CAP, CONVERSATIONS, CUSTOMER_CAP, Change, Conduct, Policy, Switch, Terms, Vote};
+use super::people::People;
 use super::state::{Call, Effect, Origin, Request, Scope, State, Step};
 
 /// The minute of the day at which a history starts.
@@ -13,6 +14,7 @@ pub struct Model {
     pub terms: Terms,
     /// The latest look-up of each run and end user.
     frozen: BTreeMap<(Option<String>, Option<&'static str>), bool>,
+    people: People,
     policy: Policy,
     revision: usize,
     engaged: Vec<Switch>,
@@ -23,8 +25,8 @@ pub struct Model {
 
 impl Model {
     pub fn new(terms: Terms) -> Model {
-        let (calls, frozen, engaged, open, closed) = Default::default();
-        Model { calls, terms, frozen, policy: Policy::FIRST, revision: 0, engaged, open, closed, now: 0 }
+        let (calls, people, frozen, engaged, open, closed) = Default::default();
+        Model { calls, terms, people, frozen, policy: Policy::FIRST, revision: 0, engaged, open, closed, now: 0 }
     }
 
     /// The step that an action stands for; `None` if it applies to nothing.
@@ -60,8 +62,11 @@ impl Model {
             }
             Action::Vote { back, approver, vote } => {
                 let fits = |call: &Call| call.has_waited && (call.state != State::Expired || call.request.is_none());
-                Step::Vote { call: pick(back, &fits)?, approver, vote }
+                let call =
+                    pick(back, &fits).filter(|_| self.terms != Terms::People || self.people.has_joined(approver))?;
+                Step::Vote { call, approver, vote, is_in_group: self.people.is_in_group(approver) }
             }
+            Action::Person { identity, change } => Step::Person { identity, change },
             Action::Erase { back } => {
                 let is_open = |call: &Call| matches!(call.state, State::Waiting | State::Approved | State::Allowed);
                 Step::Erase { call: pick(back, &|call| is_open(call) && call.request.is_some())? }
@@ -87,7 +92,11 @@ impl Model {
                 return (self.run(call, Conduct::Succeed), Some(call));
             }
             Step::Redeem { call } => return (Effect::Stops, Some(call)),
-            Step::Vote { call, approver, vote } => {
+            Step::Person { identity, change } => return (Effect::Counted(self.people.apply(identity, change)), None),
+            Step::Vote { call, approver, vote, is_in_group } => {
+                if self.terms == Terms::People {
+                    self.people.apply(approver, Change::SignIn { is_in_group });
+                }
                 return (Effect::Counted(self.vote(call, approver, vote)), Some(call));
             }
             Step::Settle { call } => (self.calls[call].state, self.calls[call].charged) = (State::Failure, None),
@@ -196,7 +205,7 @@ impl Model {
             charged.map(|call| call.amount.max(0)).sum::<i64>() + amount.max(0)
         };
         total(&|_| true) <= CAP
-            && (self.terms == Terms::Contract || total(&|call| call.origin.user() == origin.user()) <= CUSTOMER_CAP)
+            && (self.terms != Terms::Facts || total(&|call| call.origin.user() == origin.user()) <= CUSTOMER_CAP)
     }
 
     fn is_frozen(&self, origin: &Origin) -> Option<bool> {
@@ -271,6 +280,7 @@ impl Model {
             has_token: false,
             is_outdated: false,
             has_waited: false,
+            began: 0,
             created: self.now,
             request: None,
             charged: None,
@@ -309,12 +319,13 @@ impl Model {
     /// Decides an approved call.
     fn start(&mut self, at: usize, origin: &Origin, conduct: Conduct) -> Effect {
         (self.calls[at].state, self.calls[at].charged) = (State::Approved, None);
-        if self.is_superseded(at, origin) {
+        let request = self.calls[at].request.clone().unwrap();
+        let votes = self.voters(at, &request.votes).len();
+        if self.is_superseded(at, origin) || votes < request.required {
             return self.decide(at, origin, conduct);
         }
-        let request = self.calls[at].request.clone().unwrap();
         let amount = request.modified.unwrap_or(self.calls[at].requested);
-        match self.verdict(origin, amount, request.votes.len()) {
+        match self.verdict(origin, amount, votes) {
             State::Allowed => self.allow(at, origin, amount, conduct),
             State::Waiting => self.open_request(at, origin, request.modified),
             _ => Effect::Stops,
@@ -328,13 +339,14 @@ impl Model {
             scope,
             revision,
             required,
-            votes: BTreeSet::new(),
+            votes: Vec::new(),
             modified,
             is_modified: false,
             is_frozen: self.is_frozen(origin),
             deadline: self.now + 60,
         };
         let call = &mut self.calls[at];
+        call.began = if call.has_waited { call.began } else { self.people.tick() };
         (call.state, call.request, call.has_waited) = (State::Waiting, Some(request), true);
         Effect::Waits
     }
@@ -366,10 +378,22 @@ impl Model {
         Effect::Runs(call.amount)
     }
 
+    /// The approvers whose votes on a call count, one for each person.
+    fn voters(&self, at: usize, votes: &[(usize, u64)]) -> Vec<usize> {
+        let (began, mut voters) = (self.calls[at].began, Vec::new());
+        for vote in votes.iter().filter(|vote| self.terms != Terms::People || self.people.counts(**vote, began)) {
+            if !voters.iter().any(|known| self.people.are_one(*known, vote.0, began)) {
+                voters.push(vote.0);
+            }
+        }
+        voters
+    }
+
     /// Whether a vote counts.
     fn vote(&mut self, at: usize, approver: usize, vote: Vote) -> bool {
         let call = self.calls[at].clone();
-        let Some(mut request) = call.request else { return false };
+        let cast = (approver, self.people.tick());
+        let Some(mut request) = call.request.filter(|_| !self.voters(at, &[cast]).is_empty()) else { return false };
         match (call.state, vote) {
             (State::Waiting, _) if self.engaged.contains(&Switch::Tenant) && vote != Vote::Deny => {}
             (State::Waiting, _) if !self.engaged.is_empty() => self.end(at, State::Expired),
@@ -386,11 +410,16 @@ impl Model {
             }
             (State::Waiting, _) => {
                 if let Vote::Modify(amount) = vote {
-                    (request.votes, request.modified, request.is_modified) = (BTreeSet::new(), Some(amount), true);
+                    (request.votes, request.modified, request.is_modified) = (Vec::new(), Some(amount), true);
                 }
-                let is_new = request.votes.insert(approver);
+                let before = self.voters(at, &request.votes);
+                let is_new = !before.iter().any(|known| self.people.are_one(*known, approver, call.began));
+                if is_new {
+                    request.votes.retain(|(known, _)| *known != approver);
+                    request.votes.push(cast);
+                }
                 self.calls[at].request = Some(request.clone());
-                if is_new && request.votes.len() >= request.required {
+                if is_new && before.len() + 1 >= request.required {
                     self.grant(at, request);
                 }
                 return is_new;
@@ -411,9 +440,7 @@ impl Model {
     fn grant(&mut self, at: usize, request: Request) {
         // A budget may have room again when the call starts.
         let is_final = |amount: &i64| {
-            self.terms == Terms::Contract
-                || self.forbids(&request.origin, *amount)
-                || self.fits(&request.origin, *amount)
+            self.terms != Terms::Facts || self.forbids(&request.origin, *amount) || self.fits(&request.origin, *amount)
         };
         let tried = request.modified.filter(|amount| !self.is_closed(&request.origin) && is_final(amount));
         match tried.map(|amount| self.verdict(&request.origin, amount, request.votes.len())) {

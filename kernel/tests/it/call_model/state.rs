@@ -1,8 +1,6 @@
 //! What the reference model knows about calls, and the steps that change it.
 
-use std::collections::BTreeSet;
-
-use super::history::{CONVERSATIONS, Conduct, Policy, Switch, Vote};
+use super::history::{CONVERSATIONS, Change, Conduct, Policy, Switch, Vote};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum State {
@@ -52,7 +50,8 @@ pub struct Request {
     pub scope: Scope,
     pub revision: usize,
     pub required: usize,
-    pub votes: BTreeSet<usize>,
+    /// Each approver with the moment of the vote.
+    pub votes: Vec<(usize, u64)>,
     pub modified: Option<i64>,
     /// Whether its own approver has modified the call, and not one of an earlier request.
     pub is_modified: bool,
@@ -76,6 +75,8 @@ pub struct Call {
     /// Whether a look-up has changed what its latest decision relied on.
     pub is_outdated: bool,
     pub has_waited: bool,
+    /// The moment, among the changes of people, at which it began to wait.
+    pub began: u64,
     pub created: u64,
     /// The approval that it waits for or rests on, until it starts.
     pub request: Option<Request>,
@@ -94,7 +95,8 @@ pub enum Step {
     Resend { call: usize, conduct: Conduct },
     Redeem { call: usize },
     Settle { call: usize },
-    Vote { call: usize, approver: usize, vote: Vote },
+    Vote { call: usize, approver: usize, vote: Vote, is_in_group: bool },
+    Person { identity: usize, change: Change },
     Erase { call: usize },
     LookUp { origin: Origin, is_frozen: bool },
     Activate { policy: Policy, revision: usize },

@@ -35,6 +35,7 @@ fn every_event_has_its_bytes() {
         super::retention::events(),
         super::lifecycle::events(),
         super::quotas::events(),
+        super::people::events(),
         vec![EntriesLost { from: Seq(11), lineage: 12, since: Time(13) }.into()],
     ]
     .concat();

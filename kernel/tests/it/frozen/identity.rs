@@ -12,7 +12,7 @@ use assent_ledger::ids::{Seq, Time};
 
 use super::parts::*;
 
-fn issuer() -> Issuer {
+pub fn issuer() -> Issuer {
     Issuer {
         name: "name".into(),
         url: "https://issuer.example".into(),
@@ -42,8 +42,8 @@ pub fn identity() -> VerifiedIdentity {
     }
 }
 
-pub fn commands() -> Vec<CommandBody> {
-    let token = VerifiedToken {
+pub fn token() -> VerifiedToken {
+    VerifiedToken {
         tenant: tenant(),
         issuer: "issuer".into(),
         issuer_entry: Seq(12),
@@ -54,22 +54,27 @@ pub fn commands() -> Vec<CommandBody> {
         token_hash: hash(14),
         aliases: vec![hash(15)],
         email_verified: true,
-    };
+    }
+}
+
+pub fn commands() -> Vec<CommandBody> {
     let (name, role) = (|| "name".to_owned(), Role::Auditor);
     let credential =
         NewCredential { tenant: tenant(), name: name(), token_hash: hash(12), role, subject: some("subject") };
     let commands = [
         IdentityCommand::SetIssuer { tenant: tenant(), issuer: Box::new(issuer()) },
         IdentityCommand::RemoveIssuer { tenant: tenant(), name: name() },
-        IdentityCommand::ExchangeToken(token),
+        IdentityCommand::ExchangeToken(token()),
         IdentityCommand::RegisterExpiring { credential, expires: Time(13) },
         IdentityCommand::ExpireCredential { tenant: tenant(), name: name(), expires: Time(12) },
     ];
     commands.into_iter().map(|command| CommandBody::Identity(Box::new(command))).collect()
 }
 
-pub fn events() -> Vec<EventBody> {
-    let exchanged = CredentialExchanged {
+pub fn exchanged() -> CredentialExchanged {
+    CredentialExchanged {
+        grants: Default::default(),
+        linked: Vec::new(),
         aliases: vec![hash(16)],
         email_verified: true,
         expires: Time(12),
@@ -79,11 +84,14 @@ pub fn events() -> Vec<EventBody> {
         subject: "subject".into(),
         token_expires: Time(14),
         token_hash: hash(15),
-    };
+    }
+}
+
+pub fn events() -> Vec<EventBody> {
     vec![
-        IssuerSet { issuer: issuer() }.into(),
+        IssuerSet { issuer: issuer(), options: Default::default() }.into(),
         IssuerRemoved { name: "name".into() }.into(),
-        exchanged.into(),
+        exchanged().into(),
         CredentialExpirySet { expires: Time(12), name: "name".into(), token_hash: hash(13) }.into(),
     ]
 }

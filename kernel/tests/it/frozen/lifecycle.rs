@@ -53,6 +53,7 @@ pub fn records() -> Vec<(StateKey, Record)> {
     progress.has_named_executor = true;
     (call.call, call.progress) = ([33; 16], progress);
     let mut details = ApprovalDetailsRecord::default();
+    details.began = Seq(29);
     (details.binding, details.is_grant, details.question, details.answer) =
         (Some(Binding::Run), true, Some(Seq(12)), Some(Seq(13)));
     details.call = Some(hash(14));

@@ -13,6 +13,7 @@ mod identity;
 mod lifecycle;
 mod numbers;
 mod parts;
+mod people;
 mod policies;
 mod quotas;
 mod records;

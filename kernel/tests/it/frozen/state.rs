@@ -42,6 +42,7 @@ fn rows() -> Vec<Row> {
         super::lifecycle::records(),
         super::quotas::records(),
         super::facts::records(),
+        super::people::records(),
     ]
     .concat()
 }
@@ -136,4 +137,8 @@ kinds! {
     StateKey::FactDefinitions(..) => "fact-definitions",
     StateKey::Counters(..) => "counters",
     StateKey::Derived(..) => "derived",
+    StateKey::Person(..) => "person",
+    StateKey::Name(..) => "name",
+    StateKey::FormerTies(_) => "former-ties",
+    StateKey::IssuerOptions(..) => "issuer-options",
 }

@@ -111,6 +111,12 @@ kinds! {
         IdentityCommand::ExchangeToken(_) => "exchange-token",
         IdentityCommand::RegisterExpiring { .. } => "register-expiring-credential",
         IdentityCommand::ExpireCredential { .. } => "expire-credential",
+        IdentityCommand::SetIssuerWithOptions { .. } => "set-issuer-with-options",
+        IdentityCommand::SignIn { .. } => "sign-in",
+        IdentityCommand::Link { .. } => "link-subjects",
+        IdentityCommand::Unlink { .. } => "unlink-subject",
+        IdentityCommand::NamePerson { .. } => "name-person",
+        IdentityCommand::SetOwner { .. } => "set-owner",
     };
     control(CONTROL) of ControlCommand {
         ControlCommand::ErasePayload { .. } => "erase-payload",

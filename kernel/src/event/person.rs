@@ -1,0 +1,84 @@
+//! Entries about people and owners, from kernel version 13 on.
+
+use assent_ledger::ids::{TenantId, Time};
+
+use super::plain::Plain;
+use crate::codec::json::body;
+use crate::command::{CommandBody, IdentityCommand};
+use crate::evolve::people;
+use crate::state::StateWrite;
+
+body! {
+    /// Two subjects, and those that are linked to either, are one person.
+    #[non_exhaustive]
+    "assent.person.linked" => struct PersonLinked {
+        /// The second subject.
+        other: String,
+        /// The first subject.
+        subject: String,
+    }
+
+    /// A subject is a person of its own again, and no claim links it any more.
+    #[non_exhaustive]
+    "assent.person.unlinked" => struct PersonUnlinked {
+        /// The subject.
+        subject: String,
+    }
+
+    /// A person has the display name in the payload `name`.
+    #[non_exhaustive]
+    "assent.person.named" => struct PersonNamed {
+        /// One of the person's subjects.
+        subject: String,
+    }
+
+    /// A principal has another owner, or none.
+    #[non_exhaustive]
+    "assent.principal.owner-set" => struct OwnerSet {
+        /// The new owner.
+        owner: Option<String>,
+        /// The principal.
+        subject: String,
+    }
+}
+
+impl Plain for PersonLinked {
+    fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, _: Time) {
+        people::link(state, tenant, &self.subject, &self.other);
+    }
+
+    fn command(&self, tenant: TenantId, _: Time, _: Vec<u8>) -> CommandBody {
+        IdentityCommand::Link { tenant, subject: self.subject.clone(), other: self.other.clone() }.into()
+    }
+}
+
+impl Plain for PersonUnlinked {
+    fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, _: Time) {
+        people::unlink(state, tenant, &self.subject);
+    }
+
+    fn command(&self, tenant: TenantId, _: Time, _: Vec<u8>) -> CommandBody {
+        IdentityCommand::Unlink { tenant, subject: self.subject.clone() }.into()
+    }
+}
+
+impl Plain for PersonNamed {
+    fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, _: Time) {
+        let entry = people::this_entry(state);
+        people::change(state, tenant, &self.subject, |person| person.name_entry = Some(entry));
+    }
+
+    fn command(&self, tenant: TenantId, _: Time, name: Vec<u8>) -> CommandBody {
+        IdentityCommand::NamePerson { tenant, subject: self.subject.clone(), name }.into()
+    }
+}
+
+impl Plain for OwnerSet {
+    fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, _: Time) {
+        people::set_owner(state, tenant, &self.subject, self.owner.clone());
+    }
+
+    fn command(&self, tenant: TenantId, _: Time, _: Vec<u8>) -> CommandBody {
+        IdentityCommand::SetOwner { tenant, subject: self.subject.clone(), owner: self.owner.clone() }.into()
+    }
+}
