@@ -9,7 +9,7 @@ use crate::files::Files;
 const DRAWN: &[(&str, &[&str], &[&str])] = &[
     ("assent-kernel", &["assent-ledger"], &["assent-calls"]),
     ("assent-requests", &["assent-kernel", "assent-ledger", "assent-proto"], &[]),
-    ("assent-diagnosis", &["assent-ledger", "assent-sdk"], &[]),
+    ("assent-diagnosis", &["assent-bundles", "assent-ledger", "assent-sdk"], &[]),
     ("assent-evidence", &["assent-calls", "assent-ledger"], &[]),
     (
         "assent-export",

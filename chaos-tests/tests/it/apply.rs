@@ -1,5 +1,8 @@
 //! Invariant: `assent apply` makes the ledger match its files, changes nothing the second time, and removes nothing unasked.
 
+mod people;
+mod revocations;
+
 use std::fs;
 
 use assent_chaos_tests::support::real_cluster::{RealCluster, TENANT};
@@ -33,7 +36,12 @@ struct Repository(RealCluster);
 
 impl Repository {
     async fn create(name: &str) -> Repository {
-        let repository = Repository(RealCluster::create(name, |spec| spec.nodes = 1).await);
+        Repository::create_at(name, None).await
+    }
+
+    async fn create_at(name: &str, version: Option<u32>) -> Repository {
+        let repository =
+            Repository(RealCluster::create(name, |spec| (spec.nodes, spec.kernel_version) = (1, version)).await);
         repository.write("policies/p.yaml", POLICY);
         repository.write("one.yaml", FULL);
         repository
@@ -106,7 +114,12 @@ async fn only_pruning_removes_and_only_an_explicit_key_enables() {
     assert_eq!(git.expect("apply -f git --prune", 0, &[]).await, "no changes\n");
     git.write("one.yaml", REDUCED);
     git.expect("apply -f git", 0, &["# one principal b: not in the files", "no changes"]).await;
+    git.expect("apply -f git --dry-run", 3, &["? one credential admin"]).await;
     git.ping("b", "test", 0).await;
+    let orphan = "[{name: c, role: agent, subject: b, token_file: c.token}, {name: a";
+    git.write("one.yaml", &REDUCED.replace("[{name: a", orphan));
+    git.expect("apply -f git --prune", 1, &["b is not an enabled principal", "nothing was changed"]).await;
+    git.write("one.yaml", REDUCED);
     let removals =
         ["- one policy test", "- one principal b", "- one credential b", "? one credential admin", "3 changes"];
     git.expect("apply -f git --prune --dry-run", 3, &removals).await;
@@ -126,6 +139,10 @@ async fn only_pruning_removes_and_only_an_explicit_key_enables() {
     git.ping("a", "prod", 0).await;
     git.write("truncated.yaml", "");
     git.expect("apply -f git --prune --all-tenants", 2, &["truncated.yaml: the file declares no tenant"]).await;
+    git.write("truncated.yaml", "default_quotas: {}");
+    git.write("teams/eu/other.yaml", &format!("tenants: {{{TENANT}: {{}}}}"));
+    git.expect("apply -f git --prune --all-tenants", 1, &["declared in git/teams/eu/other.yaml"]).await;
+    git.expect("apply -f git -f git/teams/eu --prune --all-tenants", 0, &["no changes"]).await;
     git.expect("apply -f git/one.yaml --prune --all-tenants", 0, &[&format!("- {TENANT} tenant: disable"), "1 change"])
         .await;
 }
@@ -137,7 +154,6 @@ async fn a_conflict_stops_every_change_that_is_no_revocation() {
     let before = git.entries().await;
     let new = "name: admin, role: tenant-admin, token_file: keys/admin.token";
     for (from, to, cause) in [
-        ("owner: team", "owner: other", "registered with owner team"),
         ("role: tenant-admin", "role: auditor", "issued as tenant-wide tenant-admin"),
         (new, "name: c, role: agent", "set token_file"),
         (new, "name: c, role: agent, subject: c, token_file: c.token", "c is not an enabled principal"),
@@ -150,7 +166,8 @@ async fn a_conflict_stops_every_change_that_is_no_revocation() {
     assert_eq!(git.entries().await, before);
 
     let leaving = FULL
-        .replace("owner: team}, {subject: b}", "owner: other}, {subject: b, disabled: true}")
+        .replace("{subject: b}", "{subject: b, disabled: true}")
+        .replace("role: agent, subject: b", "role: auditor, subject: b")
         .replace("keys/a.token}", "keys/a.token, revoked: true}")
         .replace("keys/admin.token}", "keys/admin.token, revoked: true}");
     git.write("one.yaml", &leaving.replace("days: 30", "days: 60"));
@@ -294,4 +311,21 @@ async fn a_rotation_at_the_credentials_quota_revokes_first() {
     git.write("one.yaml", &format!("tenants: {{one: {{credentials: [{old}, {new}]}}}}"));
     git.expect("--token-file git/keys/admin.token apply -f git", 0, &["2 changes applied"]).await;
     git.ping("a2", "prod", 0).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_expiry_is_set_and_brought_forward_but_never_postponed() {
+    let git = Repository::create("apply-expiry").await;
+    for (expires, change) in [
+        ("2200-01-01", "until 2200-01-01T00:00:00.000000Z"),
+        ("2200-01-01T01:00:00+01:00", "no changes"),
+        ("2100-01-01", "-> 2100-01-01T00:00:00.000000Z"),
+        ("2150-01-01", "? one credential c: expires at 2100-01-01"),
+        ("2001-01-01", "- one credential c: revoke, because its expiry has passed"),
+    ] {
+        let credential = format!("{{name: c, role: auditor, token_file: c.token, expires: {expires}}}");
+        git.write("one.yaml", &format!("tenants: {{one: {{credentials: [{credential}]}}}}"));
+        git.expect("apply -f git", 0, &[change]).await;
+    }
+    git.expect("--token-file git/c.token whoami", 1, &[]).await;
 }

@@ -57,6 +57,10 @@ fn an_invalid_file_is_named_with_its_cause() {
         ("default_quotas: {policy_bytes: 1 parsec}", "policy_bytes: expected a size"),
         ("default_quotas:\ntenants: {a: {}}", "default_quotas has no value"),
         ("default_quotas: {}\n---\ndefault_quotas: {}", "default_quotas is also declared in t.yaml"),
+        ("system: {}\n---\nsystem: {}", "system is also declared in t.yaml"),
+        ("system: {baseline: {'*': broken.yaml}}", "system: policy *"),
+        ("tenants: {a: {principals: [{subject: x, linked: ['*']}]}}", "linked subject \"*\""),
+        ("tenants: {a: {credentials: [{name: x, role: agent, expires: 30d}]}}", "expires must be an RFC 3339 time"),
         ("name: p\ntools: []", "looks like a policy"),
         (&"#".repeat((4 << 20) + 1), "larger than 4 MiB"),
     ] {
@@ -66,6 +70,17 @@ fn an_invalid_file_is_named_with_its_cause() {
     }
     home.write("empty/README.md", "");
     assert!(error_of(&home, "empty").contains("has no .yaml"));
+}
+
+#[test]
+fn standard_input_is_a_file_in_the_working_directory() {
+    let home = Home::new();
+    home.write("broken.yaml", "toolz: []\n");
+    home.write("sub/t.yaml", "tenants: {a: {policies: {prod: broken.yaml}}}");
+    let input = std::fs::File::open(home.path("sub/t.yaml")).unwrap();
+    let error =
+        String::from_utf8(home.command().args(["apply", "-f", "-"]).stdin(input).output().unwrap().stderr).unwrap();
+    assert!(error.contains("standard input: tenant a: policy prod") && error.contains("toolz"), "{error}");
 }
 
 #[test]

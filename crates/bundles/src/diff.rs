@@ -8,6 +8,8 @@ use flate2::read::GzDecoder;
 use serde::Serialize;
 use similar::{ChangeTag, DiffOp, TextDiff};
 
+use crate::source::OWN_FILES;
+
 /// The path of a source that is a single file.
 const SINGLE_FILE: &str = "bundle.yaml";
 /// Unpacked bytes of an archive that are read: twice what the kernel accepts.
@@ -72,6 +74,13 @@ pub fn files(source: &[u8]) -> BTreeMap<String, String> {
         [0x1f, 0x8b, ..] => unpack(source).unwrap_or_else(|_| single()),
         _ => single(),
     }
+}
+
+/// The sections of a bundle, from its [`files`]. They are only parsed, not checked.
+pub fn document(files: &BTreeMap<String, String>) -> Option<serde_json::Value> {
+    let text = OWN_FILES.iter().find_map(|name| files.get(*name))?;
+    let options = serde_saphyr::options! { strict_booleans: true };
+    serde_saphyr::from_str_with_options(text.trim_start_matches('\u{feff}'), options).ok()
 }
 
 fn unpack(source: &[u8]) -> io::Result<BTreeMap<String, String>> {

@@ -10,6 +10,7 @@ pub mod offer;
 pub mod short;
 mod source;
 pub mod starter;
+pub mod summary;
 pub mod text;
 
 pub use source::BundleSource;

@@ -10,7 +10,7 @@ use flate2::{Compression, GzBuilder};
 use crate::text::without_utf16;
 
 /// The files that hold the sections of a bundle.
-const OWN_FILES: [&str; 2] = ["bundle.yaml", "assent.yaml"];
+pub(crate) const OWN_FILES: [&str; 2] = ["bundle.yaml", "assent.yaml"];
 /// The data documents of OPA.
 const DATA_FILES: [&str; 3] = ["data.json", "data.yaml", "data.yml"];
 /// What only means something at the top of a bundle.

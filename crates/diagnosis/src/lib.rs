@@ -1,5 +1,7 @@
 //! The checks of a cluster that `assent doctor` and the console report. They only read, and each finding says what to do.
 
+mod voters;
+
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -8,6 +10,8 @@ use assent_ledger::ids::TreeSize;
 use assent_sdk::v1::{ClusterInfoResponse, Finding, MemberInfo};
 use assent_sdk::{Client, ClientError, Deadline};
 use futures::future::join_all;
+
+pub use voters::examine_voters;
 
 /// Every member's findings about itself, each with the member's name. `info` is the view of the node that `client` is connected to.
 pub async fn examine_members(

@@ -70,6 +70,7 @@ pub async fn run<D: Driver>(driver: &mut D, scenario: &Scenario) -> Result<Outco
             differences.extend(shorthand::execute(driver, scenario, step, &answer).await?);
             differences.extend(of_run(driver, step, &answer).await?);
             differences.extend(of_entry(driver, step, &answer).await?);
+            differences.extend(of_voter(scenario, step, &answer));
             let failure = |what| StepFailure { step: number + 1, what };
             outcome.failures.extend(differences.into_iter().map(failure));
             if matches!(step.action(), Ok(Action::Evaluate(call)) if !call.check_only) {
@@ -104,6 +105,18 @@ async fn one<D: Driver>(
         Action::RecordStep(recorded) => shorthand::record(driver, scenario, (step, recorded), saved).await,
         action => driver.act(scenario, action, saved).await,
     }
+}
+
+/// An agent's vote is a mistake in the scenario, unless the step expects its rejection.
+fn of_voter(scenario: &Scenario, step: &Step, answer: &Answer) -> Option<String> {
+    let Ok(Action::Resolve(vote)) = step.action() else { return None };
+    let voter = scenario.subjects.iter().find(|subject| vote.who.as_ref().is_none_or(|who| *who == subject.name))?;
+    let name = voter.role.as_deref().is_none_or(|role| role == "agent").then_some(&voter.name)?;
+    let expected = step.expect.codes.iter().flatten().chain(&step.expect.codes_include);
+    let is_expected = step.expect.verdict.as_deref() == Some("deny") || expected.count() > 0;
+    (!is_expected && answer.codes.iter().any(|code| code == "APPROVER_NOT_PERMITTED")).then(|| {
+        format!("{name} is an agent, whose vote does not count; give the subject `role: approver` or `role: reviewer`")
+    })
 }
 
 async fn of_run<D: Driver>(driver: &mut D, step: &Step, answer: &Answer) -> Result<Vec<String>, String> {

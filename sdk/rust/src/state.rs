@@ -67,6 +67,8 @@ lists! {
     intents, all_intents -> IntentsResponse.intents: IntentInfo;
     /// Principals.
     principals, all_principals -> PrincipalsResponse.principals: PrincipalInfo;
+    /// People and agents, with their linked subjects. A node of an older release refuses with `UNIMPLEMENTED`.
+    people, all_people -> PeopleResponse.people: PersonInfo;
     /// Kill switches that were ever set.
     kill_switches, all_kill_switches -> KillSwitchesResponse.switches: KillSwitchInfo;
     /// Signals that were reported and still hold.

@@ -19,7 +19,7 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
-use crate::admin::{apply, erasure, issuer, tenant};
+use crate::admin::{apply, erasure, issuer, principal, tenant};
 use crate::agents::{capability, evaluate, execution, memory, message, run};
 use crate::approvers::{approval, control, signal, signer};
 use crate::auditors::{entries, evidence, export, feed, proofs, report, seals, witness};
@@ -61,7 +61,7 @@ enum Command {
     /// Create the ledger and manage its nodes
     #[command(subcommand)]
     Cluster(cluster::Cluster),
-    /// Diagnose disks, clocks, certificates, limits, connectivity and storage locks
+    /// Diagnose disks, clocks, certificates, limits, connectivity, storage locks, and policies that rely on agents' votes
     Doctor(doctor::DoctorArgs),
     /// Make tenants, principals, credentials, issuers and policies match files
     Apply(apply::ApplyArgs),
@@ -70,7 +70,7 @@ enum Command {
     Tenant(tenant::Tenant),
     /// Manage principals: the agents and people that act
     #[command(subcommand)]
-    Principal(tenant::Principal),
+    Principal(principal::Principal),
     /// Issue, revoke and list bearer tokens
     #[command(subcommand)]
     Credential(tenant::Credential),
@@ -214,7 +214,7 @@ async fn run(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Cluster(command) => cluster::run(&context, command).await,
         Command::Apply(args) => return apply::run(&context, args).await,
         Command::Tenant(command) => tenant::run_tenant(&context, command).await,
-        Command::Principal(command) => tenant::run_principal(&context, command).await,
+        Command::Principal(command) => principal::run(&context, command).await,
         Command::Credential(command) => tenant::run_credential(&context, command).await,
         Command::Issuer(command) => issuer::run(&context, command).await,
         Command::Signer(command) => signer::run(&context, command).await,

@@ -6,6 +6,8 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
 use assent_ledger::hash::{Hash, sha256};
+use assent_ledger::ids::Time;
+use assent_ledger::subject::as_written;
 use assent_sdk::settings::{self, Settings};
 use assent_sdk::v1;
 use serde::Deserialize;
@@ -13,6 +15,7 @@ use serde::Deserialize;
 use super::error::{ApplyError, Invalid};
 use super::names;
 use super::plan::{Action, Ledger, Plan, Scope};
+use super::principals::Subjects;
 
 /// The ledger publishes each token's hash, so a short token could be guessed offline.
 const TOKEN_BYTES_MIN: usize = 32;
@@ -28,12 +31,35 @@ pub struct Credential {
     token_file: Option<PathBuf>,
     #[serde(default)]
     revoked: bool,
+    expires: Option<Expiry>,
+}
+
+impl Credential {
+    /// Whether the files revoke the credential with this name.
+    pub fn revokes(&self, name: &str) -> bool {
+        self.revoked && self.name == name
+    }
+}
+
+/// The time at which a credential expires.
+#[derive(Debug, Clone, Copy, Deserialize)]
+#[serde(try_from = "String")]
+struct Expiry(Time);
+
+impl TryFrom<String> for Expiry {
+    type Error = Invalid;
+
+    fn try_from(text: String) -> Result<Expiry, Invalid> {
+        // A duration would mean another time in every run.
+        let time = assent_time::parse_time(&text, Time(0)).ok().filter(|time| *time > Time(0));
+        time.map(Expiry).ok_or(Invalid::Expiry)
+    }
 }
 
 pub fn resolve(declared: &mut [Credential], directory: &Path) -> Result<(), Invalid> {
     for credential in declared.iter_mut() {
         names::name("credential", &credential.name)?;
-        credential.subject.as_deref().map_or(Ok(()), |subject| names::subject("subject", subject))?;
+        credential.subject.as_mut().map_or(Ok(()), |subject| names::subject("subject", subject))?;
         credential.role.make_ascii_lowercase();
         let invalid = |cause| Invalid::within(format!("credential {}", credential.name), cause);
         names::role(&credential.role).map_err(invalid)?;
@@ -57,12 +83,12 @@ pub fn check_token_files<'a>(declared: impl Iterator<Item = &'a Credential>) -> 
     repeated.map_or(Ok(()), |path| Err(Invalid::SharedTokenFile(path.to_owned())))
 }
 
-/// `enabled` has the subjects for which an agent's credential can be issued. It is `None` in a disabled tenant, which issues none.
+/// `subjects` is `None` in a disabled tenant, which issues none.
 pub async fn plan<'a>(
     plan: &mut Plan<'a>,
     scope: Scope<'a>,
     declared: &'a [Credential],
-    enabled: Option<&BTreeSet<String>>,
+    subjects: Option<&Subjects>,
 ) -> Result<(), ApplyError> {
     let (ledger, mut current) = (plan.ledger, BTreeMap::new());
     if scope.exists {
@@ -76,8 +102,8 @@ pub async fn plan<'a>(
         let resource = scope.resource("credential", &credential.name);
         let subject = credential.subject.as_deref().unwrap_or_default();
         match (current.remove(&credential.name), credential.revoked) {
-            (None, false) => match enabled {
-                Some(enabled) => plan_issue(plan, scope, credential, enabled),
+            (None, false) => match subjects {
+                Some(subjects) => plan_issue(plan, scope, credential, subjects),
                 None => plan.keep(resource, "not issued while the tenant is disabled"),
             },
             // Not a conflict, so that the same files also apply to a new ledger.
@@ -88,19 +114,18 @@ pub async fn plan<'a>(
             (Some(_), true) => {}
             (Some(info), false) if info.revoked => plan.keep(resource, "revoked; a replacement needs a new name"),
             (Some(info), false) if info.expired => plan.keep(resource, "expired; a replacement needs a new name"),
-            (Some(info), false) if info.role != credential.role || info.subject != subject => {
+            (Some(info), false) if info.role != credential.role || as_written(&info.subject) != subject => {
                 let issued = described(&info.role, &info.subject);
                 plan.conflict(resource, format!("issued as {issued}, which cannot change; use a new name"));
             }
-            (Some(_), false) => {}
+            (Some(info), false) => plan_expiry(plan, scope, credential, &info),
         }
     }
     for info in current.values().filter(|info| !info.revoked && !info.expired) {
         let resource = scope.resource("credential", &info.name);
         if info.role == names::ADMIN {
             // It may be the caller's own, and a revocation is permanent.
-            let detail = "not in the files; a tenant-admin is revoked only by `revoked: true`";
-            if plan.prunes { plan.drift(resource, detail) } else { plan.keep(resource, detail) }
+            plan.drift(resource, "not in the files; a tenant-admin is revoked only by `revoked: true`");
         } else {
             plan.unlisted(resource, "revoke", ledger.send(revoke(scope, &info.name)));
         }
@@ -108,13 +133,44 @@ pub async fn plan<'a>(
     Ok(())
 }
 
-fn plan_issue<'a>(plan: &mut Plan<'a>, scope: Scope<'a>, credential: &'a Credential, enabled: &BTreeSet<String>) {
+fn plan_expiry(plan: &mut Plan<'_>, scope: Scope<'_>, credential: &Credential, info: &v1::CredentialInfo) {
+    let Some(Expiry(expires)) = credential.expires else { return };
+    let (resource, current) = (scope.resource("credential", &info.name), info.expires.parse::<Time>().ok());
+    match current {
+        Some(current) if current == expires => {}
+        Some(current) if current < expires => {
+            plan.drift(resource, format!("expires at {current}, which cannot be postponed; use a new name"));
+        }
+        // The ledger accepts only a future expiry.
+        _ if expires <= assent_time::now() => {
+            plan.revoke(
+                resource.item(Action::Remove, "revoke, because its expiry has passed"),
+                revoke(scope, &info.name),
+            );
+        }
+        _ => {
+            let before = current.map_or_else(|| "never".to_owned(), |current| current.to_string());
+            let item = resource.item(Action::Update, format!("expires {before} -> {expires}"));
+            let (tenant, name, expires) = (scope.tenant.to_owned(), info.name.clone(), expires.to_string());
+            plan.request(item, v1::ExpireCredentialRequest { tenant, name, expires, ..Default::default() });
+        }
+    }
+}
+
+fn plan_issue<'a>(plan: &mut Plan<'a>, scope: Scope<'a>, credential: &'a Credential, subjects: &Subjects) {
     let resource = scope.resource("credential", &credential.name);
+    let subject = credential.subject.as_deref().unwrap_or_default();
+    // Not conflicts, so that the same files also apply to a new ledger.
+    if subjects.disabled.contains(subject) {
+        return plan.keep(resource, format!("not issued while {subject} is disabled"));
+    }
+    if credential.expires.is_some_and(|Expiry(expires)| expires <= assent_time::now()) {
+        return plan.keep(resource, "not issued, because its expiry has passed");
+    }
     let Some(path) = &credential.token_file else {
         return plan.conflict(resource, "not issued yet; set token_file, or run `assent credential issue`");
     };
-    let subject = credential.subject.as_deref().unwrap_or_default();
-    if credential.role == "agent" && !subject.is_empty() && !enabled.contains(subject) {
+    if credential.role == "agent" && !subject.is_empty() && !subjects.registered.contains(subject) {
         return plan.conflict(resource, format!("{subject} is not an enabled principal"));
     }
     let source = match path.exists().then(|| token_hash(path)) {
@@ -122,7 +178,8 @@ fn plan_issue<'a>(plan: &mut Plan<'a>, scope: Scope<'a>, credential: &'a Credent
         Some(Ok(_)) => "existing",
         None => "new",
     };
-    let detail = format!("{}, {source} token in {}", described(&credential.role, subject), path.display());
+    let until = credential.expires.map(|Expiry(expires)| format!(" until {expires}")).unwrap_or_default();
+    let detail = format!("{}{until}, {source} token in {}", described(&credential.role, subject), path.display());
     plan.change(resource.item(Action::Create, detail), issue(plan.ledger, scope.tenant, credential, path));
 }
 
@@ -160,5 +217,10 @@ async fn issue(ledger: Ledger<'_>, tenant: &str, credential: &Credential, path: 
         subject: credential.subject.clone().unwrap_or_default(),
         ..Default::default()
     };
-    ledger.send(request).await
+    let Some(Expiry(expires)) = credential.expires else { return ledger.send(request).await };
+    let v1::RegisterCredentialRequest { request_id, tenant, name, token_hash, role, subject } = request;
+    let expires = expires.to_string();
+    ledger
+        .send(v1::RegisterExpiringCredentialRequest { request_id, tenant, name, token_hash, role, subject, expires })
+        .await
 }

@@ -46,6 +46,11 @@ impl ApplyError {
     pub const fn is_usage(&self) -> bool {
         matches!(self, Self::Invalid(_))
     }
+
+    /// Whether the ledger answered and refused the request.
+    pub const fn is_refusal(&self) -> bool {
+        matches!(self, Self::Client(ClientError::Refused { .. }))
+    }
 }
 
 /// A mistake in the files.
@@ -74,12 +79,18 @@ pub enum Invalid {
     EmptyFile,
     #[error("tenant {} is also declared in {}", .0, .1.display())]
     RepeatedTenant(String, PathBuf),
-    #[error("the system tenant - cannot be declared")]
+    #[error("the system tenant - is declared with the top-level keys system and default_quotas")]
     SystemTenant,
     #[error("tenant {0:?} must have 1 to 64 lower-case letters, digits or . _ -")]
     TenantName(String),
     #[error("{field} {text:?} must have 1 to {max} letters, digits or . _ : / @ # -")]
     Name { field: &'static str, text: String, max: usize },
+    #[error(
+        "{field} {text:?} must be an address, or have only letters, digits or . _ : / @ # -; at most {max} bytes once escaped"
+    )]
+    Subject { field: &'static str, text: String, max: usize },
+    #[error("expires must be an RFC 3339 time or a date, such as 2030-01-31")]
+    Expiry,
     #[error("{kind} {name} is listed twice")]
     Repeated { kind: &'static str, name: String },
     #[error("role must be one of {}", .0.join(", "))]
@@ -92,8 +103,8 @@ pub enum Invalid {
     RetentionDays(u32),
     #[error("unknown quota {:?}; expected one of {}", .0, assent_sdk::quota::NAMES.join(", "))]
     Quota(String),
-    #[error("default_quotas is also declared in {}", .0.display())]
-    RepeatedDefaultQuotas(PathBuf),
+    #[error("{} is also declared in {}", .0, .1.display())]
+    RepeatedKey(&'static str, PathBuf),
     #[error("url must begin with https://, http:// or spiffe://")]
     IssuerUrl,
     #[error("{field} must have 1 to {max} bytes, without control characters")]
@@ -104,6 +115,8 @@ pub enum Invalid {
     Wildcard { field: String, pattern: String },
     #[error("roles must not be empty, and each list has at most {0} items")]
     ListLength(usize),
+    #[error("previous_urls has at most {0} items")]
+    PreviousUrls(usize),
     #[error("{field} must be 1 to {max}")]
     Range { field: &'static str, max: u32 },
 }

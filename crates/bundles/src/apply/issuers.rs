@@ -2,19 +2,23 @@
 
 use std::collections::BTreeMap;
 
-use assent_sdk::{ClientError, v1};
+use assent_sdk::v1;
 use serde::Deserialize;
 
 use super::error::{ApplyError, Invalid};
-use super::names;
+use super::names::{self, text as check_text};
 use super::plan::{Action, Plan, Scope};
 use super::policies::Policy;
+use super::references;
+use super::roster::PEOPLE_VERSION;
 
 pub const ISSUERS_MAX: usize = 32;
 pub const ITEMS_MAX: usize = 32;
-const TEXT_BYTES_MAX: usize = 256;
+const PREVIOUS_URLS_MAX: usize = 8;
 const LIFETIME_SECONDS_MAX: u32 = 86_400;
 const CREDENTIALS_MAX: u32 = 100_000;
+/// The only term whose patterns can have a `*` anywhere.
+const SUBJECTS: &str = "subjects";
 
 /// A declared issuer. Its terms are one unit, so an omitted term has its default.
 #[derive(Debug, Deserialize)]
@@ -37,6 +41,15 @@ pub struct Issuer {
     outlive_token: bool,
     credentials_max: Option<u32>,
     trusted_email_claim: Option<String>,
+    #[serde(default)]
+    policy_roles: Vec<RoleMapping>,
+    audience_claim: Option<String>,
+    #[serde(default)]
+    userinfo: bool,
+    #[serde(default)]
+    link_by_email: bool,
+    #[serde(default)]
+    previous_urls: Vec<String>,
 }
 
 /// A role for the tokens whose claim matches a pattern, or for all tokens.
@@ -56,13 +69,6 @@ pub fn check(declared: &BTreeMap<String, Issuer>) -> Result<(), Invalid> {
     Ok(())
 }
 
-fn check_text(field: &str, text: &str) -> Result<(), Invalid> {
-    if (1..=TEXT_BYTES_MAX).contains(&text.len()) && !text.contains(char::is_control) {
-        return Ok(());
-    }
-    Err(Invalid::Text { field: field.to_owned(), max: TEXT_BYTES_MAX })
-}
-
 fn check_patterns(field: &str, patterns: &[String]) -> Result<(), Invalid> {
     // An empty list would read as "nothing matches", but require nothing.
     if patterns.is_empty() {
@@ -70,22 +76,57 @@ fn check_patterns(field: &str, patterns: &[String]) -> Result<(), Invalid> {
     }
     patterns.iter().try_for_each(|pattern| {
         check_text(field, pattern)?;
-        let is_prefix = !pattern.strip_suffix('*').unwrap_or(pattern).contains('*');
-        is_prefix.then_some(()).ok_or_else(|| Invalid::Wildcard { field: field.to_owned(), pattern: pattern.clone() })
+        if field != SUBJECTS && has_inner_wildcard(pattern) {
+            return Err(Invalid::Wildcard { field: field.to_owned(), pattern: pattern.clone() });
+        }
+        Ok(())
     })
 }
 
+fn has_inner_wildcard(pattern: &str) -> bool {
+    pattern.strip_suffix('*').unwrap_or(pattern).contains('*')
+}
+
+impl RoleMapping {
+    fn check_condition(&self) -> Result<(), Invalid> {
+        if self.claim.is_none() && self.value.is_none() {
+            return Ok(());
+        }
+        check_text(&format!("the claim of role {}", self.role), self.claim.as_deref().unwrap_or_default())?;
+        check_patterns(&format!("the value of role {}", self.role), self.value.as_slice())
+    }
+
+    fn message(&self) -> v1::RoleMapping {
+        let (claim, value) = (self.claim.clone().unwrap_or_default(), self.value.clone().unwrap_or_default());
+        v1::RoleMapping { role: self.role.clone(), claim, value }
+    }
+}
+
 impl Issuer {
+    /// Whether it accepts tokens of the same provider, audience and subjects as another issuer.
+    pub fn overlaps(&self, other: &v1::Issuer) -> bool {
+        let covers =
+            |one: &str, other: &str| one.split_once('*').map_or(one == other, |(prefix, _)| other.starts_with(prefix));
+        let is_shared = |own: &String| other.subjects.iter().any(|theirs| covers(own, theirs) || covers(theirs, own));
+        self.url == other.url && self.audience == other.audience && self.subjects.iter().any(is_shared)
+    }
+
     fn check(&self, name: &str) -> Result<(), Invalid> {
         let terms = self.terms(name);
-        if !["https://", "http://", "spiffe://"].iter().any(|scheme| terms.url.starts_with(scheme)) {
-            return Err(Invalid::IssuerUrl);
+        if terms.previous_urls.len() > PREVIOUS_URLS_MAX {
+            return Err(Invalid::PreviousUrls(PREVIOUS_URLS_MAX));
         }
-        check_text("url", &terms.url)?;
+        for url in terms.previous_urls.iter().chain([&terms.url]) {
+            if !["https://", "http://", "spiffe://"].iter().any(|scheme| url.starts_with(scheme)) {
+                return Err(Invalid::IssuerUrl);
+            }
+            check_text("url", url)?;
+        }
+        self.audience_claim.as_deref().map_or(Ok(()), |claim| check_text("audience_claim", claim))?;
         check_text("audience", &terms.audience)?;
         check_text("subject_claim", &terms.subject_claim)?;
         self.trusted_email_claim.as_deref().map_or(Ok(()), |claim| check_text("trusted_email_claim", claim))?;
-        check_patterns("subjects", &terms.subjects)?;
+        check_patterns(SUBJECTS, &terms.subjects)?;
         self.subject_prefix.as_deref().map_or(Ok(()), |prefix| names::name("subject_prefix", prefix))?;
         for (claim, patterns) in &self.required_claims {
             check_text("a required claim", claim)?;
@@ -95,15 +136,21 @@ impl Issuer {
             names::name("recorded claim", name)?;
             check_text(&format!("recorded claim {name}"), claim)?;
         }
-        for RoleMapping { role, claim, value } in self.roles.iter().flatten() {
-            names::role(&role.to_ascii_lowercase())?;
-            if claim.is_some() || value.is_some() {
-                check_text(&format!("the claim of role {role}"), claim.as_deref().unwrap_or_default())?;
-                check_patterns(&format!("the value of role {role}"), value.as_slice())?;
-            }
+        for mapping in self.roles.iter().flatten() {
+            names::role(&mapping.role.to_ascii_lowercase())?;
+            mapping.check_condition()?;
         }
-        let lengths =
-            [terms.subjects.len(), terms.required_claims.len(), terms.recorded_claims.len(), terms.roles.len()];
+        for mapping in &self.policy_roles {
+            names::name("policy role", &mapping.role)?;
+            mapping.check_condition()?;
+        }
+        let lengths = [
+            terms.subjects.len(),
+            terms.required_claims.len(),
+            terms.recorded_claims.len(),
+            terms.roles.len(),
+            terms.policy_roles.len(),
+        ];
         if terms.roles.is_empty() || lengths.iter().any(|length| *length > ITEMS_MAX) {
             return Err(Invalid::ListLength(ITEMS_MAX));
         }
@@ -122,11 +169,8 @@ impl Issuer {
         });
         let recorded =
             |(name, claim): (&String, &String)| v1::RecordedClaim { name: name.clone(), claim: claim.clone() };
-        let mapping = |mapping: &RoleMapping| v1::RoleMapping {
-            role: mapping.role.to_ascii_lowercase(),
-            claim: mapping.claim.clone().unwrap_or_default(),
-            value: mapping.value.clone().unwrap_or_default(),
-        };
+        let mapping =
+            |mapping: &RoleMapping| v1::RoleMapping { role: mapping.role.to_ascii_lowercase(), ..mapping.message() };
         let agents = || vec![v1::RoleMapping { role: "agent".to_owned(), ..Default::default() }];
         sorted(v1::Issuer {
             name: name.to_owned(),
@@ -142,16 +186,50 @@ impl Issuer {
             outlive_token: self.outlive_token,
             credentials_max: self.credentials_max.unwrap_or(10_000),
             trusted_email_claim: self.trusted_email_claim.clone().unwrap_or_default(),
+            policy_roles: self.policy_roles.iter().map(RoleMapping::message).collect(),
+            audience_claim: self.audience_claim.clone().unwrap_or_default(),
+            userinfo: self.userinfo,
+            link_by_email: self.link_by_email,
+            previous_urls: self.previous_urls.clone(),
         })
     }
 }
 
-/// A change ends all of an issuer's credentials, so an order without meaning must not count as one. That of the roles has meaning.
+/// A change can end an issuer's credentials, so an order without meaning must not count as one. That of the roles has meaning.
 fn sorted(mut terms: v1::Issuer) -> v1::Issuer {
     terms.subjects.sort();
     terms.required_claims.sort_by(|a, b| (&a.claim, &a.value).cmp(&(&b.claim, &b.value)));
     terms.recorded_claims.sort_by(|a, b| a.name.cmp(&b.name));
+    terms.policy_roles.sort_by_key(mapping_text);
+    terms.previous_urls.sort();
+    if terms.audience_claim == "aud" {
+        terms.audience_claim.clear();
+    }
     terms
+}
+
+/// The first term that is set and that needs [`PEOPLE_VERSION`]. An older node would ignore it without an error.
+pub fn newer_issuer_term(terms: &v1::Issuer) -> Option<&'static str> {
+    let newer = [
+        ("subjects with a * inside", terms.subjects.iter().any(|pattern| has_inner_wildcard(pattern))),
+        ("policy_roles", !terms.policy_roles.is_empty()),
+        ("audience_claim", !["", "aud"].contains(&terms.audience_claim.as_str())),
+        ("userinfo", terms.userinfo),
+        ("link_by_email", terms.link_by_email),
+        ("previous_urls", !terms.previous_urls.is_empty()),
+    ];
+    newer.into_iter().find_map(|(term, is_set)| is_set.then_some(term))
+}
+
+/// The effect that replacing an issuer's terms has on its credentials.
+pub fn issuer_change_effect(before: &v1::Issuer, after: &v1::Issuer, kernel_version: u32) -> &'static str {
+    if kernel_version < PEOPLE_VERSION {
+        "ends its credentials"
+    } else if before.url != after.url && !after.previous_urls.contains(&before.url) {
+        "ends its credentials, and its people cannot sign in until the old URL is listed as a previous URL"
+    } else {
+        "ends its credentials only if it changes trust or removes their role"
+    }
 }
 
 /// A role mapping as plans show it, and as `assent issuer set --role` takes it.
@@ -160,7 +238,7 @@ pub fn mapping_text(v1::RoleMapping { role, claim, value }: &v1::RoleMapping) ->
 }
 
 /// Each term as a plan shows it.
-fn shown(terms: &v1::Issuer) -> [(&'static str, String); 12] {
+fn shown(terms: &v1::Issuer) -> [(&'static str, String); 17] {
     let required: Vec<_> = terms.required_claims.iter().map(|it| format!("{}={}", it.claim, it.value)).collect();
     let recorded: Vec<_> = terms.recorded_claims.iter().map(|it| format!("{}={}", it.name, it.claim)).collect();
     [
@@ -168,6 +246,7 @@ fn shown(terms: &v1::Issuer) -> [(&'static str, String); 12] {
         ("audience", terms.audience.clone()),
         ("subjects", format!("{:?}", terms.subjects)),
         ("roles", format!("{:?}", terms.roles.iter().map(mapping_text).collect::<Vec<_>>())),
+        ("policy_roles", format!("{:?}", terms.policy_roles.iter().map(mapping_text).collect::<Vec<_>>())),
         ("required_claims", format!("{required:?}")),
         ("recorded_claims", format!("{recorded:?}")),
         ("subject_claim", terms.subject_claim.clone()),
@@ -176,60 +255,35 @@ fn shown(terms: &v1::Issuer) -> [(&'static str, String); 12] {
         ("outlive_token", terms.outlive_token.to_string()),
         ("credentials_max", terms.credentials_max.to_string()),
         ("trusted_email_claim", format!("{:?}", terms.trusted_email_claim)),
+        ("audience_claim", format!("{:?}", terms.audience_claim)),
+        ("userinfo", terms.userinfo.to_string()),
+        ("link_by_email", terms.link_by_email.to_string()),
+        ("previous_urls", format!("{:?}", terms.previous_urls)),
     ]
-}
-
-/// A rule about an issuer that does not exist matches nothing, so a renamed issuer would switch off the rules that deny its callers.
-pub async fn check_references(
-    plan: &mut Plan<'_>,
-    scope: Scope<'_>,
-    policies: &BTreeMap<String, Policy>,
-    declared: Option<&BTreeMap<String, Issuer>>,
-) -> Result<(), ApplyError> {
-    let named =
-        policies.iter().flat_map(|(environment, policy)| policy.issuers.iter().map(move |name| (environment, name)));
-    let mut missing: Vec<_> =
-        named.filter(|(_, name)| declared.is_none_or(|issuers| !issuers.contains_key(*name))).collect();
-    let keeps_unlisted = scope.exists && (declared.is_none() || !plan.prunes);
-    if keeps_unlisted && !missing.is_empty() {
-        match plan.ledger.client.all_issuers(scope.list_request(), plan.ledger.deadline).await {
-            // A monitor's dry run cannot list them.
-            Err(ClientError::Refused { code, .. }) if code == "FORBIDDEN" => return Ok(()),
-            listed => {
-                let listed = listed?;
-                missing.retain(|(_, name)| listed.iter().all(|issuer| issuer.name != **name));
-            }
-        }
-    }
-    for (environment, name) in missing {
-        plan.conflict(
-            scope.resource("policy", environment),
-            format!("names the issuer {name}, which the tenant will not have"),
-        );
-    }
-    Ok(())
 }
 
 pub async fn plan(
     plan: &mut Plan<'_>,
     scope: Scope<'_>,
     declared: &BTreeMap<String, Issuer>,
+    policies: Option<&BTreeMap<String, Policy>>,
 ) -> Result<(), ApplyError> {
-    let (ledger, mut current) = (plan.ledger, BTreeMap::new());
-    if scope.exists {
-        let listed = ledger.client.all_issuers(scope.list_request(), ledger.deadline);
-        current.extend(listed.await?.into_iter().map(|terms| (terms.name.clone(), sorted(terms))));
-    }
+    let ledger = plan.ledger;
+    let listed =
+        if scope.exists { ledger.client.all_issuers(scope.list_request(), ledger.deadline).await? } else { Vec::new() };
+    let mut current: BTreeMap<_, _> = listed.iter().map(|terms| (terms.name.clone(), sorted(terms.clone()))).collect();
     let mut count = current.len();
     for (name, issuer) in declared {
         let (resource, terms) = (scope.resource("issuer", name), issuer.terms(name));
         let item = match current.remove(name) {
             Some(before) if before == terms => continue,
+            _ if newer_issuer_term(&terms).is_some_and(|term| !plan.supports_people(resource, term)) => continue,
             Some(before) => {
                 let changed = shown(&before).into_iter().zip(shown(&terms)).filter(|(before, after)| before != after);
                 let changed: Vec<_> =
                     changed.map(|((term, before), (_, after))| format!("{term} {before} -> {after}")).collect();
-                resource.item(Action::Update, format!("{}; ends its credentials", changed.join(", ")))
+                let effect = issuer_change_effect(&before, &terms, plan.kernel_version);
+                resource.item(Action::Update, format!("{}; {effect}", changed.join(", ")))
             }
             None if count >= ISSUERS_MAX => {
                 plan.conflict(resource, format!("a tenant has at most {ISSUERS_MAX} issuers; remove one first"));
@@ -239,12 +293,17 @@ pub async fn plan(
                 count += 1;
                 // The terms that determine who gets which role.
                 let main: Vec<_> =
-                    shown(&terms).iter().take(5).map(|(term, value)| format!("{term} {value}")).collect();
+                    shown(&terms).iter().take(6).map(|(term, value)| format!("{term} {value}")).collect();
                 resource.item(Action::Create, main.join(", "))
             }
         };
         let tenant = scope.tenant.to_owned();
         plan.request(item, v1::SetIssuerRequest { tenant, issuer: Some(terms), ..Default::default() });
+    }
+    let retired = current.values().filter(|terms| plan.prunes || references::is_renamed(terms, declared, &listed));
+    let retired: Vec<&str> = retired.map(|terms| terms.name.as_str()).collect();
+    if !retired.is_empty() {
+        references::check_retired(plan, scope, &retired, policies).await?;
     }
     for name in current.keys() {
         let request =

@@ -8,54 +8,56 @@ mod credentials;
 mod documents;
 mod error;
 mod issuers;
+mod links;
 mod names;
 mod overrides;
 mod plan;
 mod policies;
 mod principals;
 mod quotas;
+mod references;
 mod retention;
+mod review;
+mod roster;
+mod system;
 mod tenants;
 
-use assent_sdk::ClientError;
+use assent_sdk::{ClientError, v1};
 
 pub use documents::Declaration;
 pub use error::ApplyError;
-pub use issuers::mapping_text;
+pub use issuers::{issuer_change_effect, mapping_text, newer_issuer_term};
 pub use plan::{Action, Change, Item, Ledger, Plan};
 pub use policies::ReadPolicy;
 pub use retention::{IdleTime, IdleTimeError};
+pub use review::{Review, policy_owner_warnings};
+pub use roster::{Access, PEOPLE_VERSION, Roster};
 
 /// Compares the declaration with the ledger, and changes nothing. With `prunes`, the plan removes what a tenant's lists omit.
 ///
 /// # Errors
-/// A file is for another ledger, or the ledger cannot be read.
+/// A file is for another ledger, or the ledger does not answer. A later error is the plan's `failure`.
 pub async fn plan<'a>(ledger: Ledger<'a>, declared: &'a Declaration, prunes: bool) -> Result<Plan<'a>, ApplyError> {
-    for (required, file) in &declared.origins {
-        let origin = ledger.client.cluster_info(ledger.deadline()).await?.origin;
-        if origin != *required {
-            return Err(ApplyError::OtherLedger { file: file.clone(), required: required.clone(), origin });
-        }
+    let v1::ClusterInfoResponse { origin, kernel_version, .. } = ledger.client.cluster_info(ledger.deadline()).await?;
+    if let Some((required, file)) = declared.origins.iter().find(|(required, _)| **required != origin) {
+        return Err(ApplyError::OtherLedger { file: file.clone(), required: required.clone(), origin });
     }
-    let mut plan = Plan::new(ledger, prunes);
-    if let Some(defaults) = &declared.default_quotas {
-        quotas::plan(&mut plan, quotas::DEFAULT_SCOPE, defaults).await?;
-    }
-    tenants::plan(&mut plan, &declared.tenants, declared.is_complete).await?;
-    // A revocation must not wait for a change that may fail. What is pruned must be replaced first, and once the caller's own
-    // credential has ended, nothing else can be applied.
     let caller = match ledger.client.whoami(ledger.deadline()).await {
         // An older node lacks the method.
         Err(ClientError::Refused { code, .. }) if code.ends_with("UNIMPLEMENTED") => None,
         caller => Some(caller?),
     };
-    for change in &mut plan.changes {
-        // After a conflict, the caller needs its credential to repeat the command.
-        change.is_revocation &= caller.as_ref().is_some_and(|caller| !change.item.concerns(caller));
+    let mut plan = Plan::new(ledger, declared, prunes, kernel_version, caller);
+    if let Some(defaults) = &declared.default_quotas {
+        let planned = quotas::plan(&mut plan, system::SCOPE, defaults).await;
+        plan.tolerate(planned)?;
     }
-    let caller = caller.unwrap_or_default();
-    plan.changes.sort_by_key(|change| {
-        (change.item.concerns(&caller), !change.is_revocation, change.item.action == Action::Remove)
-    });
+    if let Some(declared) = &declared.system {
+        system::plan(&mut plan, declared).await?;
+    }
+    if let Err(error) = tenants::plan(&mut plan, declared).await {
+        plan.failure.get_or_insert(error);
+    }
+    plan.sort();
     Ok(plan)
 }

@@ -2,13 +2,16 @@
 
 use std::collections::BTreeSet;
 
+use assent_ledger::subject::as_written;
+
 use super::error::Invalid;
 
 const NAME_BYTES_MAX: usize = 128;
 const SUBJECT_BYTES_MAX: usize = 256;
+const TEXT_BYTES_MAX: usize = 256;
 
 pub const ADMIN: &str = "tenant-admin";
-const ROLES: [&str; 6] = ["agent", "approver", ADMIN, "auditor", "monitor", "reporter"];
+const ROLES: [&str; 7] = ["agent", "approver", ADMIN, "auditor", "monitor", "reporter", "reviewer"];
 
 /// Checks that a tenant can give a role.
 pub fn role(text: &str) -> Result<(), Invalid> {
@@ -17,20 +20,37 @@ pub fn role(text: &str) -> Result<(), Invalid> {
 
 /// Checks the name of a credential, an issuer or an environment.
 pub fn name(field: &'static str, text: &str) -> Result<(), Invalid> {
-    check(field, text, NAME_BYTES_MAX)
-}
-
-/// Checks a subject or an owner.
-pub fn subject(field: &'static str, text: &str) -> Result<(), Invalid> {
-    check(field, text, SUBJECT_BYTES_MAX)
-}
-
-fn check(field: &'static str, text: &str, max: usize) -> Result<(), Invalid> {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"._:/@#-".contains(&byte);
-    if (1..=max).contains(&text.len()) && text.bytes().all(is_plain) {
+    if is_plain(text, NAME_BYTES_MAX) {
         return Ok(());
     }
-    Err(Invalid::Name { field, text: text.chars().take(max).collect(), max })
+    Err(Invalid::Name { field, text: text.chars().take(NAME_BYTES_MAX).collect(), max: NAME_BYTES_MAX })
+}
+
+/// Checks a subject or an owner as a provider writes it, and escapes it as the ledger does.
+pub fn subject(field: &'static str, text: &mut String) -> Result<(), Invalid> {
+    let escaped = as_written(text);
+    if !is_plain(&escaped, SUBJECT_BYTES_MAX) {
+        return Err(Invalid::Subject {
+            field,
+            text: text.chars().take(SUBJECT_BYTES_MAX).collect(),
+            max: SUBJECT_BYTES_MAX,
+        });
+    }
+    *text = escaped;
+    Ok(())
+}
+
+fn is_plain(text: &str, max: usize) -> bool {
+    (1..=max).contains(&text.len())
+        && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._:/@#-".contains(&byte))
+}
+
+/// Checks a term of an issuer, or a display name.
+pub fn text(field: &str, text: &str) -> Result<(), Invalid> {
+    if (1..=TEXT_BYTES_MAX).contains(&text.len()) && !text.contains(char::is_control) {
+        return Ok(());
+    }
+    Err(Invalid::Text { field: field.to_owned(), max: TEXT_BYTES_MAX })
 }
 
 /// Refuses a name that a list has twice.
@@ -50,6 +70,7 @@ mod tests {
         assert_eq!(crate::apply::retention::IDLE_SECONDS, idle);
         assert_eq!(crate::apply::issuers::ISSUERS_MAX, assent_kernel::limits::ISSUERS_MAX);
         assert_eq!(crate::apply::issuers::ITEMS_MAX, assent_kernel::limits::ISSUER_ITEMS_MAX);
+        assert_eq!(crate::apply::links::SUBJECTS_MAX, assent_kernel::limits::PERSON_SUBJECTS_MAX);
         assert_eq!(crate::apply::policies::ENVIRONMENTS_MAX, assent_kernel::limits::ENVIRONMENTS_MAX);
     }
 }

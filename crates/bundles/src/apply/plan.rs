@@ -1,11 +1,17 @@
 //! A plan: the differences between the files and the ledger, each with the requests that remove it.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use assent_ledger::hash::Hash;
+use assent_ledger::subject::as_written;
 use assent_sdk::{Client, CommandRequest, Deadline, v1};
 use futures::future::LocalBoxFuture;
 use serde::Serialize;
 
+use super::documents::Declaration;
 use super::error::ApplyError;
+use super::review::Review;
+use super::roster::PEOPLE_VERSION;
 
 /// The connection over which a plan is made and applied.
 #[derive(Clone, Copy)]
@@ -99,46 +105,137 @@ pub struct Item {
     pub detail: String,
 }
 
-impl Item {
-    /// Whether the change can end the caller's own credential.
-    pub(super) fn concerns(&self, caller: &v1::WhoamiResponse) -> bool {
-        let own = match (self.kind, self.action) {
-            ("credential", Action::Remove) => &caller.name,
-            ("principal", Action::Remove) => &caller.subject,
-            ("issuer", Action::Update | Action::Remove) => &caller.issuer,
-            _ => return false,
-        };
-        self.tenant == caller.tenant && self.name == *own
-    }
-}
-
 /// A difference that can be removed.
 #[non_exhaustive]
 pub struct Change<'a> {
     /// The difference.
     pub item: Item,
     /// Whether the files revoke or disable the resource explicitly, and it is not the caller's own. Such a change should be applied even if
-    /// the plan has conflicts.
+    /// the plan has conflicts, or another change fails.
     pub is_revocation: bool,
     /// Does nothing until it is awaited, and then returns the position of its entry.
     pub step: LocalBoxFuture<'a, Result<u64, ApplyError>>,
 }
 
+/// The order of a plan's changes.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Stage {
+    /// It must not wait for a change that may fail.
+    Revocation,
+    /// Each tenant with its leavers, whom the ledger cannot disable before.
+    TenantEnabling,
+    Change,
+    /// What is pruned must be replaced first.
+    Pruning,
+    /// The ledger refuses the other changes of a disabled tenant.
+    TenantDisabling,
+    /// Nothing can be applied afterwards.
+    OwnCredential,
+}
+
 /// The result of comparing the files with the ledger.
 pub struct Plan<'a> {
     pub(super) ledger: Ledger<'a>,
+    pub(super) declared: &'a Declaration,
     pub(super) prunes: bool,
+    pub(super) kernel_version: u32,
+    /// `None` if the node cannot tell.
+    pub(super) caller: Option<v1::WhoamiResponse>,
+    /// The caller's subject and those that are linked to it.
+    pub(super) own_subjects: BTreeSet<String>,
     /// The changes, in the order in which they must be applied.
     pub changes: Vec<Change<'a>>,
     /// The differences that no request can remove. With any of them, only revocations should be applied.
     pub conflicts: Vec<Item>,
     /// The resources that are left as they are. Those with [`Action::Drift`] differ from the files.
     pub notes: Vec<Item>,
+    /// The first read that failed. The plan is then incomplete, and only its revocations should be applied.
+    pub failure: Option<ApplyError>,
+    /// The checks that follow the changes.
+    pub review: Review<'a>,
 }
 
 impl<'a> Plan<'a> {
-    pub(super) const fn new(ledger: Ledger<'a>, prunes: bool) -> Self {
-        Plan { ledger, prunes, changes: Vec::new(), conflicts: Vec::new(), notes: Vec::new() }
+    pub(super) fn new(
+        ledger: Ledger<'a>,
+        declared: &'a Declaration,
+        prunes: bool,
+        kernel_version: u32,
+        caller: Option<v1::WhoamiResponse>,
+    ) -> Self {
+        Plan {
+            ledger,
+            declared,
+            prunes,
+            kernel_version,
+            caller,
+            own_subjects: BTreeSet::new(),
+            changes: Vec::new(),
+            conflicts: Vec::new(),
+            notes: Vec::new(),
+            failure: None,
+            review: Review { ledger, tenants: BTreeMap::new() },
+        }
+    }
+
+    /// Keeps a failed read from hiding the revocations of other resources. Planning stops only if the ledger seems to be unreachable.
+    pub(super) fn tolerate<T>(&mut self, planned: Result<T, ApplyError>) -> Result<Option<T>, ApplyError> {
+        match planned {
+            Ok(value) => Ok(Some(value)),
+            Err(error) if self.failure.is_some() && !error.is_refusal() => Err(error),
+            Err(error) => {
+                self.failure.get_or_insert(error);
+                Ok(None)
+            }
+        }
+    }
+
+    /// Puts the changes in the order of their stages.
+    pub(super) fn sort(&mut self) {
+        let mut changes = std::mem::take(&mut self.changes);
+        let tenants = |has: fn(&Change<'_>) -> bool| -> BTreeSet<String> {
+            changes.iter().filter(|change| has(change)).map(|change| change.item.tenant.clone()).collect()
+        };
+        let enabled = tenants(|change| (change.item.kind, change.item.action) == ("tenant", Action::Update));
+        let changed = tenants(|change| !change.is_revocation);
+        changes.sort_by_key(|Change { item, is_revocation, .. }| match (item.kind, item.action, is_revocation) {
+            _ if self.ends_caller(item) => Stage::OwnCredential,
+            ("tenant", Action::Update, _) => Stage::TenantEnabling,
+            ("tenant", Action::Remove, _) if changed.contains(&item.tenant) => Stage::TenantDisabling,
+            ("principal", _, true) if enabled.contains(&item.tenant) => Stage::TenantEnabling,
+            (_, _, true) => Stage::Revocation,
+            (_, Action::Remove, false) => Stage::Pruning,
+            (_, _, false) => Stage::Change,
+        });
+        for change in &mut changes {
+            // After a conflict, the caller needs its credential to repeat the command.
+            change.is_revocation &= self.caller.is_some() && !self.ends_caller(&change.item);
+        }
+        self.changes = changes;
+    }
+
+    /// Whether a change can end the caller's own credential.
+    fn ends_caller(&self, item: &Item) -> bool {
+        let Some(caller) = self.caller.as_ref().filter(|caller| caller.tenant == item.tenant) else { return false };
+        match (item.kind, item.action) {
+            ("credential", Action::Remove) => item.name == caller.name,
+            ("principal", Action::Remove) => {
+                let claims = caller.claims.iter().map(|claim| as_written(&claim.value));
+                let mut names = self.own_subjects.iter().cloned().chain(claims);
+                self.own_subjects.contains(&item.name) || names.any(|name| has_address(&name, &item.name))
+            }
+            ("issuer", Action::Update | Action::Remove) => item.name == caller.issuer,
+            _ => false,
+        }
+    }
+
+    /// Adds a conflict unless the ledger's kernel version has people, which `feature` needs.
+    pub(super) fn supports_people(&mut self, resource: Resource<'_>, feature: &str) -> bool {
+        let is_supported = self.kernel_version >= PEOPLE_VERSION;
+        if !is_supported {
+            self.conflict(resource, format!("{feature} needs kernel version {PEOPLE_VERSION}"));
+        }
+        is_supported
     }
 
     /// Adds a change.
@@ -181,6 +278,13 @@ impl<'a> Plan<'a> {
     pub(super) fn keep(&mut self, resource: Resource<'_>, detail: impl Into<String>) {
         self.notes.push(resource.item(Action::Keep, detail));
     }
+}
+
+/// Whether a name is an address in any letter case, with or without an issuer's prefix.
+fn has_address(name: &str, address: &str) -> bool {
+    let (name, address) = (name.to_ascii_lowercase(), address.to_ascii_lowercase());
+    address.contains('@')
+        && name.strip_suffix(&address).is_some_and(|prefix| prefix.is_empty() || prefix.ends_with(':'))
 }
 
 /// The tenant whose resources are being planned.

@@ -1,6 +1,6 @@
 //! The active policy of each of a tenant's environments.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use assent_ledger::signing::PolicyChange;
@@ -9,7 +9,7 @@ use serde::Deserialize;
 
 use super::error::{ApplyError, Invalid};
 use super::plan::{Action, Ledger, Plan, Scope};
-use super::{authorizations, names, overrides};
+use super::{authorizations, names, overrides, system};
 use crate::offer::{hashes_of, offer};
 
 pub const ENVIRONMENTS_MAX: usize = 64;
@@ -27,22 +27,20 @@ pub type ReadPolicy = fn(&Path) -> Result<Vec<u8>, Box<dyn std::error::Error + S
 pub struct Policy {
     path: PathBuf,
     #[serde(skip)]
-    source: Vec<u8>,
-    /// The issuers that its rules name.
-    #[serde(skip)]
-    pub(super) issuers: BTreeSet<String>,
-}
-
-impl Policy {
-    pub(super) fn find_issuers(&mut self, find: fn(&[u8]) -> BTreeSet<String>) {
-        self.issuers = find(&self.source);
-    }
+    pub(super) source: Vec<u8>,
 }
 
 /// Reads and compiles the policies.
-pub fn resolve(declared: &mut BTreeMap<String, Policy>, directory: &Path, read: ReadPolicy) -> Result<(), Invalid> {
+pub fn resolve(
+    declared: &mut BTreeMap<String, Policy>,
+    is_baseline: bool,
+    directory: &Path,
+    read: ReadPolicy,
+) -> Result<(), Invalid> {
     for (environment, policy) in declared {
-        names::name("environment", environment)?;
+        if !is_baseline || environment != "*" {
+            names::name("environment", environment)?;
+        }
         policy.path = directory.join(&policy.path);
         policy.source = read(&policy.path).map_err(|cause| Invalid::within(format!("policy {environment}"), cause))?;
     }
@@ -60,9 +58,10 @@ pub async fn plan<'a>(
         overrides::plan(plan, scope, &listed).await?;
         active.extend(listed.into_iter().map(|info| (info.environment, info.bundle_hash)));
     }
-    let mut environments = active.len();
+    let is_baseline = scope.tenant == system::SCOPE.tenant;
+    let (kind, mut environments) = (if is_baseline { "baseline" } else { "policy" }, active.len());
     for (environment, policy) in declared {
-        let (resource, path) = (scope.resource("policy", environment), policy.path.display());
+        let (resource, path) = (scope.resource(kind, environment), policy.path.display());
         let item = match active.remove(environment) {
             Some(hash) if is_hash_of(&hash, &policy.source) => continue,
             Some(hash) => {
@@ -80,11 +79,17 @@ pub async fn plan<'a>(
                 resource.item(Action::Create, path.to_string())
             }
         };
+        plan.review.expected(scope).policies.insert(&policy.source);
         plan.change(item, activate(ledger, scope.tenant, environment.clone(), &policy.source));
     }
     for (environment, _) in active.iter().filter(|(_, hash)| !is_hash_of(hash, PRUNED)) {
         let step = activate(ledger, scope.tenant, environment.clone(), PRUNED);
-        let resource = scope.resource("policy", environment);
+        let resource = scope.resource(kind, environment);
+        if is_baseline {
+            // Emptying it would lift the operator's denials in every tenant.
+            plan.drift(resource, "not in the files; list it, with a baseline without rules to lift it");
+            continue;
+        }
         if plan.prunes {
             authorizations::require(plan, resource, &activation(environment, PRUNED)).await;
         }

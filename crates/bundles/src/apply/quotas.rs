@@ -8,9 +8,7 @@ use serde::Deserialize;
 
 use super::error::{ApplyError, Invalid};
 use super::plan::{Action, Plan, Scope};
-
-/// The system tenant, whose limits are the default.
-pub const DEFAULT_SCOPE: Scope<'static> = Scope { tenant: "-", exists: true };
+use super::system;
 
 /// A quota's setting in one scope.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -51,7 +49,7 @@ impl TryFrom<BTreeMap<String, Option<String>>> for Quotas {
 
 pub async fn plan(plan: &mut Plan<'_>, scope: Scope<'_>, declared: &Quotas) -> Result<(), ApplyError> {
     let (own, unset) =
-        if scope.tenant == DEFAULT_SCOPE.tenant { ("default", "not set") } else { ("tenant", "default") };
+        if scope.tenant == system::SCOPE.tenant { ("default", "not set") } else { ("tenant", "default") };
     let query = v1::QuotasRequest { tenant: scope.tenant.to_owned(), size_min: 0 };
     let current =
         if scope.exists { plan.ledger.client.quotas(query, plan.ledger.deadline()).await?.quotas } else { Vec::new() };

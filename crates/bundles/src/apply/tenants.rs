@@ -8,13 +8,14 @@ use assent_sdk::v1;
 use serde::Deserialize;
 
 use super::credentials::{self, Credential};
+use super::documents::Declaration;
 use super::error::{ApplyError, Invalid};
 use super::issuers::{self, Issuer};
-use super::plan::{Action, Plan, Scope};
+use super::plan::{Action, Item, Plan, Scope};
 use super::policies::{self, Policy, ReadPolicy};
 use super::principals::{self, Principal};
 use super::quotas::{self, Quotas};
-use super::{authorizations, retention};
+use super::{authorizations, references, retention};
 
 /// A declared tenant. An omitted key is left as it is on the ledger, so that a run of `apply` cannot undo an incident response.
 #[derive(Debug, Default, Deserialize)]
@@ -38,14 +39,10 @@ impl Tenant {
     /// Checks the declaration, and reads the files that it names relative to `directory`.
     pub fn resolve(&mut self, directory: &Path, read_policy: ReadPolicy) -> Result<(), Invalid> {
         self.retention_days.map_or(Ok(()), retention::check)?;
-        self.policies.as_mut().map_or(Ok(()), |declared| policies::resolve(declared, directory, read_policy))?;
-        self.principals.as_deref().map_or(Ok(()), principals::check)?;
+        self.policies.as_mut().map_or(Ok(()), |declared| policies::resolve(declared, false, directory, read_policy))?;
+        self.principals.as_deref_mut().map_or(Ok(()), principals::resolve)?;
         self.issuers.as_ref().map_or(Ok(()), issuers::check)?;
         self.credentials.as_mut().map_or(Ok(()), |declared| credentials::resolve(declared, directory))
-    }
-
-    pub fn policies_mut(&mut self) -> impl Iterator<Item = &mut Policy> {
-        self.policies.iter_mut().flat_map(BTreeMap::values_mut)
     }
 
     pub fn credentials(&self) -> &[Credential] {
@@ -53,27 +50,29 @@ impl Tenant {
     }
 }
 
-/// Plans every declared tenant. `is_complete`: the files describe the whole ledger.
-pub async fn plan<'a>(
-    plan: &mut Plan<'a>,
-    declared: &'a BTreeMap<String, Tenant>,
-    is_complete: bool,
-) -> Result<(), ApplyError> {
+/// Plans every declared tenant.
+pub async fn plan<'a>(plan: &mut Plan<'a>, declared: &'a Declaration) -> Result<(), ApplyError> {
     let listed = plan.ledger.client.all_tenants(v1::ListRequest::default(), plan.ledger.deadline);
     let mut current: BTreeMap<_, _> = listed.await?.into_iter().map(|info| (info.tenant.clone(), info)).collect();
-    for (name, tenant) in declared {
+    for (name, tenant) in &declared.tenants {
         let info = current.remove(name);
         let scope = Scope { tenant: name, exists: info.is_some() };
-        let (info, first) = (info.unwrap_or_default(), plan.changes.len());
-        plan_tenant(plan, scope, tenant, &info).await?;
-        if info.disabled && tenant.disabled == Some(false) {
-            // A principal can be disabled only after its tenant is enabled.
-            let changes = plan.changes.iter_mut().skip(first);
-            changes.for_each(|change| change.is_revocation &= change.item.kind != "principal");
-        }
+        plan_tenant(plan, scope, tenant, &info.unwrap_or_default()).await?;
     }
-    for info in current.values().filter(|info| is_complete && !info.disabled) {
-        set_disabled(plan, Scope { tenant: &info.tenant, exists: true }, true);
+    for info in current.values().filter(|info| declared.is_complete && !info.disabled) {
+        let scope = Scope { tenant: &info.tenant, exists: true };
+        match declared.unread_tenants.get(&info.tenant).map(|file| file.display()) {
+            Some(file) => {
+                plan.conflict(
+                    scope.resource("tenant", ""),
+                    format!("declared in {file}, which is in a subdirectory; add it with -f"),
+                );
+            }
+            None => {
+                let (item, request) = set_disabled(scope, true);
+                plan.request(item, request);
+            }
+        }
     }
     Ok(())
 }
@@ -95,8 +94,45 @@ async fn plan_tenant<'a>(
     }
     let is_disabled = tenant.disabled.unwrap_or(current.disabled);
     if current.disabled && !is_disabled {
-        set_disabled(plan, scope, false);
+        let (item, request) = set_disabled(scope, false);
+        plan.request(item, request);
     }
+    // The kernel refuses most changes to a disabled tenant.
+    let stays_disabled = current.disabled && is_disabled;
+    // After a failure, only revocations are applied.
+    if plan.failure.is_none() {
+        let planned = plan_configuration(plan, scope, tenant, current, stays_disabled).await;
+        plan.tolerate(planned)?;
+    }
+    let planned = if stays_disabled {
+        principals::report_leavers(plan, scope, tenant.principals.as_deref().unwrap_or_default()).await.map(|()| None)
+    } else {
+        principals::plan(plan, scope, tenant.principals.as_deref(), tenant.credentials()).await.map(Some)
+    };
+    let subjects = plan.tolerate(planned)?.flatten();
+    if let Some(declared) = &tenant.credentials {
+        let planned = credentials::plan(plan, scope, declared, subjects.as_ref()).await;
+        plan.tolerate(planned)?;
+    }
+    if let Some(declared) = tenant.issuers.as_ref().filter(|_| !stays_disabled && plan.failure.is_none()) {
+        let planned = issuers::plan(plan, scope, declared, tenant.policies.as_ref()).await;
+        plan.tolerate(planned)?;
+    }
+    if is_disabled && !current.disabled {
+        let (item, request) = set_disabled(scope, true);
+        if scope.exists { plan.revoke(item, request) } else { plan.request(item, request) }
+    }
+    Ok(())
+}
+
+/// Plans the resources that have no revocations.
+async fn plan_configuration<'a>(
+    plan: &mut Plan<'a>,
+    scope: Scope<'a>,
+    tenant: &'a Tenant,
+    current: &v1::TenantInfo,
+    stays_disabled: bool,
+) -> Result<(), ApplyError> {
     if let Some(days) = tenant.retention_days {
         retention::plan(plan, scope, days).await?;
     }
@@ -105,18 +141,14 @@ async fn plan_tenant<'a>(
     if let Some(declared) = &tenant.quotas {
         quotas::plan(plan, scope, declared).await?;
     }
-    // The kernel refuses most other changes to a disabled tenant.
-    if current.disabled && is_disabled {
+    if stays_disabled {
         if tenant.disabled.is_none() {
             plan.keep(
-                resource,
+                scope.resource("tenant", ""),
                 "disabled, so only its retention, quotas and revocations are applied; `disabled: false` enables it",
             );
         }
-        return match &tenant.credentials {
-            Some(declared) => credentials::plan(plan, scope, declared, None).await,
-            None => Ok(()),
-        };
+        return Ok(());
     }
     // A policy on trial must never be enforced, and leaving observe mode must enforce the new policy, not the old one.
     let observes = tenant.observe.unwrap_or(current.observe);
@@ -125,28 +157,18 @@ async fn plan_tenant<'a>(
     }
     if let Some(declared) = &tenant.policies {
         policies::plan(plan, scope, declared).await?;
-        issuers::check_references(plan, scope, declared, tenant.issuers.as_ref()).await?;
+        references::check_policies(plan, scope, declared, tenant.issuers.as_ref()).await?;
     }
     if !observes {
         plan_settings(plan, scope, tenant, current).await;
     }
-    let enabled = principals::plan(plan, scope, tenant.principals.as_deref()).await?;
-    if let Some(declared) = &tenant.credentials {
-        credentials::plan(plan, scope, declared, Some(&enabled)).await?;
-    }
-    if let Some(declared) = &tenant.issuers {
-        issuers::plan(plan, scope, declared).await?;
-    }
-    if is_disabled {
-        set_disabled(plan, scope, true);
-    }
     Ok(())
 }
 
-fn set_disabled(plan: &mut Plan<'_>, scope: Scope<'_>, disabled: bool) {
+fn set_disabled(scope: Scope<'_>, disabled: bool) -> (Item, v1::SetTenantDisabledRequest) {
     let (action, detail) = if disabled { (Action::Remove, "disable") } else { (Action::Update, "enable") };
     let request = v1::SetTenantDisabledRequest { tenant: scope.tenant.to_owned(), disabled, ..Default::default() };
-    plan.request(scope.resource("tenant", "").item(action, detail), request);
+    (scope.resource("tenant", "").item(action, detail), request)
 }
 
 async fn plan_settings(plan: &mut Plan<'_>, scope: Scope<'_>, tenant: &Tenant, current: &v1::TenantInfo) {

@@ -185,6 +185,26 @@ fn wrong_expectations_are_found() {
     assert!(played.iter().all(|scenario| scenario.kind == Kind::Case));
 }
 
+#[test]
+fn a_reviewer_votes_and_an_agent_is_reported() {
+    let scenario = r#"{
+        "name": "votes",
+        "bundle_text": "{form: short, tools: [pay], rules: [{tool: pay, decision: escalate, approval: {reviewer: judge, required: 0}}]}",
+        "subjects": [{"name": "payer"}, {"name": "helper"}, {"name": "judge", "role": "reviewer"}],
+        "steps": [
+            {"evaluate": {"tool": "pay"}, "save": "asked", "expect": {"verdict": "escalate"}},
+            {"resolve": {"as": "helper", "approval": "asked", "action": "approve"}},
+            {"resolve": {"as": "helper", "approval": "asked", "action": "approve"}, "expect": {"codes": ["APPROVER_NOT_PERMITTED"]}},
+            {"resolve": {"as": "judge", "approval": "asked", "action": "approve"}, "expect": {"verdict": "allow"}},
+            {"repeat": {"step": "asked"}, "expect": {"verdict": "allow"}}
+        ]}"#;
+    let failures = play(&Library::new().unwrap(), &serde_json::from_str(scenario).unwrap()).unwrap().failures;
+    assert!(
+        matches!(&failures[..], [only] if only.step == 2 && only.what.contains("helper is an agent")),
+        "{failures:?}"
+    );
+}
+
 /// One scenario that cannot be played hides nothing of the others.
 #[test]
 fn what_cannot_be_played_is_listed_with_the_rest() {

@@ -17,13 +17,13 @@ use crate::terminal::output::{CliError, NOT_ALLOWED, Out, counted, plain, warn};
     after_help = "Exit codes: 0 no change is left to apply, 1 error or conflict, 2 invalid file, 3 drift (--dry-run only)."
 )]
 pub struct ApplyArgs {
-    /// YAML or JSON file, or a directory of such files; repeatable
+    /// YAML or JSON file, a directory of such files, or - for standard input; repeatable
     #[arg(short, long = "file", value_name = "FILE|DIR", required = true, num_args = 1..)]
     files: Vec<PathBuf>,
     /// Print the plan and change nothing; exit with 3 if the ledger differs from the files
     #[arg(long)]
     dry_run: bool,
-    /// Remove what a tenant's lists omit: disable principals, revoke credentials, remove issuers, clear quotas, and deny all calls in environments
+    /// Remove what a tenant's lists omit: disable principals, unlink subjects, revoke credentials, remove issuers, clear quotas, and deny all calls in environments
     #[arg(long)]
     prune: bool,
     /// With --prune, also disable every tenant that the files omit
@@ -41,8 +41,14 @@ pub async fn run(context: &Context, args: ApplyArgs) -> Result<ExitCode, CliErro
     });
     let (client, deadline) = (context.client()?, || context.deadline());
     let ledger = Ledger::new(&client, &deadline, bundle::note_activation);
-    let Plan { mut changes, conflicts, notes, .. } = apply::plan(ledger, &declared, args.prune).await?;
+    let Plan { changes, conflicts, notes, failure, review, .. } = apply::plan(ledger, &declared, args.prune).await?;
     let (out, total) = (context.out(), changes.len() as u64);
+    if let Some(error) = failure {
+        if !args.dry_run {
+            revoke(out, changes).await?;
+        }
+        return Err(error.into());
+    }
     for item in notes.iter().chain(&conflicts) {
         print(out, item, None)?;
     }
@@ -63,34 +69,59 @@ pub async fn run(context: &Context, args: ApplyArgs) -> Result<ExitCode, CliErro
         return Ok(ExitCode::from(NOT_ALLOWED));
     }
     if !conflicts.is_empty() {
-        changes.retain(|change| change.is_revocation);
-        let done = match apply_all(out, changes).await? {
+        let done = match revoke(out, changes).await? {
             0 => "nothing was changed".to_owned(),
             count => format!("nothing was changed except {}", counted(count, "revocation")),
         };
         return Err(CliError::Failed(format!("the files have {unresolved} with the ledger; {done}")));
     }
-    apply_all(out, changes).await?;
+    for warning in review.warnings(apply_all(out, changes).await?).await {
+        warn(&format!("warning: {warning}"));
+    }
     out.emit(&summary(total), || format!("{} applied{left}", counted(total, "change")))?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// Applies changes in order until one fails, and returns their number.
+/// Applies only the explicit revocations, and returns the number of requests.
+async fn revoke(out: Out, mut changes: Vec<Change<'_>>) -> Result<u64, CliError> {
+    changes.retain(|change| change.is_revocation);
+    let count = changes.len() as u64;
+    apply_all(out, changes).await.map(|_| count)
+}
+
+/// Applies changes in order, and returns the position of the last one. After a failure it applies only revocations.
 async fn apply_all(out: Out, changes: Vec<Change<'_>>) -> Result<u64, CliError> {
-    let total = changes.len() as u64;
-    let mut remaining = changes.into_iter().enumerate();
-    while let Some((applied, change)) = remaining.next() {
-        let seq = change.step.await.inspect_err(|_| {
-            // With --json, standard error has only the error's object.
-            if !out.is_json() {
-                warn(&format!("failed: {}", line(&change.item)));
-                remaining.by_ref().for_each(|(_, change)| warn(&format!("not applied: {}", line(&change.item))));
-                warn(&format!("{applied} of {total} changes were applied; fix the cause and repeat the command"));
+    // With --json, standard error has only the error's object.
+    let report = |text: String| {
+        if !out.is_json() {
+            warn(&text);
+        }
+    };
+    let (total, mut applied, mut last_seq) = (changes.len(), 0, 0);
+    let (mut failure, mut is_reachable) = (None, true);
+    for Change { item, is_revocation, step, .. } in changes {
+        if failure.is_some() && !(is_revocation && is_reachable) {
+            report(format!("not applied: {}", line(&item)));
+            continue;
+        }
+        let error = match step.await {
+            Ok(seq) => {
+                (applied, last_seq) = (applied + 1, seq);
+                print(out, &item, Some(seq)).err()
             }
-        })?;
-        print(out, &change.item, Some(seq))?;
+            Err(error) => {
+                // The first error is printed last, as the command's own.
+                let cause = if failure.is_some() { format!(": {error}") } else { String::new() };
+                report(format!("failed: {}{cause}", line(&item)));
+                is_reachable = failure.is_none() || error.is_refusal();
+                Some(error.into())
+            }
+        };
+        failure = failure.or(error);
     }
-    Ok(total)
+    let Some(error) = failure else { return Ok(last_seq) };
+    report(format!("{applied} of {total} changes were applied; fix the cause and repeat the command"));
+    Err(error)
 }
 
 /// In a build without the policy compiler, only the node checks a policy.

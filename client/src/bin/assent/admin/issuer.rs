@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use assent_bundles::apply::mapping_text;
+use assent_bundles::apply::{PEOPLE_VERSION, issuer_change_effect, mapping_text, newer_issuer_term};
 use assent_sdk::settings::Settings;
 use assent_sdk::{IdentityToken, v1};
 use clap::{Args, Subcommand};
@@ -19,9 +19,10 @@ use crate::terminal::response::recorded;
 /// Issuer commands.
 #[derive(Debug, Subcommand)]
 pub enum Issuer {
-    /// Trust an issuer, or replace all terms of one and end its credentials; needs kernel version 12
+    /// Trust an issuer, or replace all terms of one; needs kernel version 12
     ///
-    /// A PATTERN is an exact value, or a prefix followed by *. A CLAIM is a name, or a JSON pointer such as /kubernetes.io/namespace.
+    /// A PATTERN is an exact value, or a prefix followed by *; from kernel version 13, that of --subject can have * anywhere. A CLAIM is a name, or a JSON pointer such as /kubernetes.io/namespace.
+    /// A change of trust ends the issuer's credentials, and a removed mapping ends those of its role. Before kernel version 13, every change ends them.
     Set(Box<SetArgs>),
     /// Stop trusting an issuer, and end its credentials
     Remove {
@@ -52,7 +53,7 @@ pub struct SetArgs {
     /// The tokens' iss, or spiffe://TRUST-DOMAIN; the nodes' configuration must list it
     #[arg(long)]
     url: String,
-    /// Value that the tokens' aud must contain
+    /// Value that the tokens' aud, or --audience-claim, must contain
     #[arg(long)]
     audience: String,
     /// Accepted subjects; repeatable
@@ -85,6 +86,21 @@ pub struct SetArgs {
     /// Claim whose e-mail address counts as verified, for a provider that sends no email_verified
     #[arg(long, value_name = "CLAIM")]
     trusted_email_claim: Option<String>,
+    /// Role in policies for the people with a claim, such as a group; repeatable. Needs kernel version 13
+    #[arg(long = "policy-role", value_name = "ROLE:CLAIM=PATTERN", value_parser = policy_mapping)]
+    policy_roles: Vec<v1::RoleMapping>,
+    /// Claim that holds the audience, for tokens without aud; needs kernel version 13 [default: aud]
+    #[arg(long, value_name = "CLAIM", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    audience_claim: Option<String>,
+    /// Also read the claims of role mappings from the provider's UserInfo endpoint; needs kernel version 13
+    #[arg(long)]
+    userinfo: bool,
+    /// Let a verified address link a person to subjects outside this issuer that have the same address; needs kernel version 13
+    #[arg(long)]
+    link_by_email: bool,
+    /// Earlier URL of the same provider, whose people keep their subjects; repeatable. Needs kernel version 13
+    #[arg(long = "previous-url", value_name = "URL")]
+    previous_urls: Vec<String>,
 }
 
 /// A token to exchange.
@@ -113,6 +129,11 @@ fn condition(text: &str) -> Result<v1::ClaimCondition, &'static str> {
 }
 
 fn mapping(text: &str) -> Result<v1::RoleMapping, &'static str> {
+    policy_mapping(text).map(|mapping| v1::RoleMapping { role: mapping.role.to_ascii_lowercase(), ..mapping })
+}
+
+/// The roles of policies are case-sensitive.
+fn policy_mapping(text: &str) -> Result<v1::RoleMapping, &'static str> {
     let (role, v1::ClaimCondition { claim, value }) = match text.split_once(':') {
         // An empty claim would give the role to every token.
         Some((role, rest)) => (
@@ -124,7 +145,7 @@ fn mapping(text: &str) -> Result<v1::RoleMapping, &'static str> {
         ),
         None => (text, v1::ClaimCondition::default()),
     };
-    Ok(v1::RoleMapping { role: role.to_ascii_lowercase(), claim, value })
+    Ok(v1::RoleMapping { role: role.to_owned(), claim, value })
 }
 
 pub async fn run(context: &Context, command: Issuer) -> Result<(), CliError> {
@@ -135,9 +156,15 @@ pub async fn run(context: &Context, command: Issuer) -> Result<(), CliError> {
             let (client, terms) = (context.client()?, terms(*args));
             let list = v1::ListRequest { tenant: tenant.clone(), ..Default::default() };
             let before = client.issuers(list, context.deadline()).await.unwrap_or_default().issuers;
+            let kernel_version = client.cluster_info(context.deadline()).await?.kernel_version;
+            if let Some(term) = newer_issuer_term(&terms).filter(|_| kernel_version < PEOPLE_VERSION) {
+                return Err(CliError::Failed(format!(
+                    "the term {term} needs kernel version {PEOPLE_VERSION}, and the ledger has {kernel_version}; nothing was recorded"
+                )));
+            }
             let request = v1::SetIssuerRequest { request_id, tenant, issuer: Some(terms.clone()) };
             let response = client.set_issuer(request, context.deadline()).await?;
-            warn_of_effects(&terms, &before);
+            warn_of_effects(&terms, &before, kernel_version);
             recorded(context, &response, &text)
         }
         Issuer::Remove { name, tenant } => {
@@ -149,14 +176,18 @@ pub async fn run(context: &Context, command: Issuer) -> Result<(), CliError> {
     }
 }
 
-fn warn_of_effects(terms: &v1::Issuer, before: &[v1::Issuer]) {
-    if before.iter().any(|known| known.name == terms.name) {
-        warn(
-            "The issuer's credentials have ended: people must sign in again, and repeat their votes on waiting calls.",
-        );
+fn warn_of_effects(terms: &v1::Issuer, before: &[v1::Issuer], kernel_version: u32) {
+    if let Some(before) = before.iter().find(|known| known.name == terms.name) {
+        let effect = issuer_change_effect(before, terms, kernel_version);
+        warn(&format!("Replacing the issuer {effect}. Votes on waiting calls end with their credentials."));
     }
     let accepts_all = terms.subjects.iter().any(|pattern| pattern == "*") && terms.required_claims.is_empty();
-    for mapping in terms.roles.iter().filter(|it| accepts_all && it.claim.is_empty() && it.role != "agent") {
+    for mapping in terms
+        .roles
+        .iter()
+        .chain(&terms.policy_roles)
+        .filter(|it| accepts_all && it.claim.is_empty() && it.role != "agent")
+    {
         warn(&format!("warning: every account of this issuer gets the role {}", mapping.role));
     }
 }
@@ -180,6 +211,11 @@ fn terms(args: SetArgs) -> v1::Issuer {
         outlive_token: args.outlive_token,
         credentials_max: args.credentials_max.unwrap_or_default(),
         trusted_email_claim: args.trusted_email_claim.unwrap_or_default(),
+        policy_roles: args.policy_roles,
+        audience_claim: args.audience_claim.unwrap_or_default(),
+        userinfo: args.userinfo,
+        link_by_email: args.link_by_email,
+        previous_urls: args.previous_urls,
     }
 }
 
@@ -191,12 +227,20 @@ async fn list(context: &Context, tenant: String) -> Result<(), CliError> {
         return issuers.iter().try_for_each(|issuer| out.line(&value(issuer).to_string()));
     }
     let row = |issuer: v1::Issuer| {
-        let roles: Vec<String> = issuer.roles.iter().map(mapping_text).collect();
+        let [roles, policy_roles] =
+            [&issuer.roles, &issuer.policy_roles].map(|list| Vec::from_iter(list.iter().map(mapping_text)).join(","));
+        let flags = [(issuer.userinfo, "userinfo"), (issuer.link_by_email, "link-by-email")];
+        let mut options =
+            Vec::from_iter(flags.into_iter().filter(|(is_set, _)| *is_set).map(|(_, name)| name.to_owned()));
+        options
+            .extend((!issuer.audience_claim.is_empty()).then(|| format!("audience-claim={}", issuer.audience_claim)));
+        options.extend(issuer.previous_urls.iter().map(|url| format!("previous-url={url}")));
         let recorded: Vec<String> = issuer.recorded_claims.into_iter().map(|claim| claim.name).collect();
-        vec![issuer.name, issuer.url, issuer.audience, roles.join(","), issuer.subjects.join(","), recorded.join(",")]
+        let (subjects, recorded) = (issuer.subjects.join(","), recorded.join(","));
+        vec![issuer.name, issuer.url, issuer.audience, roles, subjects, recorded, policy_roles, options.join(" ")]
     };
     let rows: Vec<_> = issuers.into_iter().map(row).collect();
-    let text = table(&["NAME", "URL", "AUDIENCE", "ROLES", "SUBJECTS", "RECORDS"], &rows);
+    let text = table(&["NAME", "URL", "AUDIENCE", "ROLES", "SUBJECTS", "RECORDS", "POLICY ROLES", "OPTIONS"], &rows);
     out.line(if rows.is_empty() { "none" } else { text.trim_end() })
 }
 
@@ -208,14 +252,18 @@ pub fn claims_json(claims: &[v1::Detail]) -> Value {
 fn value(issuer: &v1::Issuer) -> Value {
     let required = issuer.required_claims.iter().map(|it| json!({"claim": it.claim, "value": it.value}));
     let recorded = issuer.recorded_claims.iter().map(|it| json!({"name": it.name, "claim": it.claim}));
-    let roles = issuer.roles.iter().map(|it| json!({"role": it.role, "claim": it.claim, "value": it.value}));
+    let mappings = |list: &[v1::RoleMapping]| -> Value {
+        list.iter().map(|it| json!({"role": it.role, "claim": it.claim, "value": it.value})).collect()
+    };
     json!({
         "name": issuer.name, "url": issuer.url, "audience": issuer.audience, "subjects": issuer.subjects,
         "subject_claim": issuer.subject_claim, "subject_prefix": issuer.subject_prefix,
         "required_claims": Value::from_iter(required), "recorded_claims": Value::from_iter(recorded),
-        "roles": Value::from_iter(roles), "lifetime_seconds": issuer.lifetime_seconds,
+        "roles": mappings(&issuer.roles), "lifetime_seconds": issuer.lifetime_seconds,
         "outlive_token": issuer.outlive_token, "credentials_max": issuer.credentials_max,
-        "trusted_email_claim": issuer.trusted_email_claim,
+        "trusted_email_claim": issuer.trusted_email_claim, "policy_roles": mappings(&issuer.policy_roles),
+        "audience_claim": issuer.audience_claim, "userinfo": issuer.userinfo, "link_by_email": issuer.link_by_email,
+        "previous_urls": issuer.previous_urls,
     })
 }
 

@@ -1,4 +1,4 @@
-//! `assent tenant`, `principal` and `credential`: the administrative commands, each one an entry on the ledger.
+//! `assent tenant` and `credential`: the administrative commands, each one an entry on the ledger.
 
 use std::path::PathBuf;
 
@@ -75,40 +75,6 @@ pub enum Tenant {
     },
 }
 
-/// Principal commands.
-#[derive(Debug, Subcommand)]
-pub enum Principal {
-    /// Register an agent or a person
-    Register(RegisterArgs),
-    /// Disable a principal: all its calls are denied
-    Disable(SubjectArgs),
-    /// Enable a disabled principal
-    Enable(SubjectArgs),
-    /// List principals
-    List(ListArgs),
-}
-
-/// A new principal.
-#[derive(Debug, Args)]
-pub struct RegisterArgs {
-    #[command(flatten)]
-    who: SubjectArgs,
-    /// Person or group responsible for the principal
-    #[arg(long, default_value = "", hide_default_value = true)]
-    owner: String,
-}
-
-/// A principal of a tenant.
-#[derive(Debug, Args)]
-pub struct SubjectArgs {
-    /// Subject of the principal, usually a SPIFFE ID
-    #[arg(value_name = "SUBJECT")]
-    subject: String,
-    /// Tenant
-    #[arg(long)]
-    tenant: String,
-}
-
 /// Credential commands.
 #[derive(Debug, Subcommand)]
 pub enum Credential {
@@ -162,6 +128,8 @@ pub enum Role {
     Monitor,
     /// Reports signals about agents: risk, queues, budgets
     Reporter,
+    /// Votes as an automated reviewer where a rule admits its subject; needs kernel version 13
+    Reviewer,
     /// Administers the ledger
     Operator,
 }
@@ -175,6 +143,7 @@ impl Role {
             Role::Auditor => "auditor",
             Role::Monitor => "monitor",
             Role::Reporter => "reporter",
+            Role::Reviewer => "reviewer",
             Role::Operator => "operator",
         }
     }
@@ -251,31 +220,6 @@ pub async fn run_tenant(context: &Context, command: Tenant) -> Result<(), CliErr
         }
     };
     recorded(context, &answer, &text)
-}
-
-pub async fn run_principal(context: &Context, command: Principal) -> Result<(), CliError> {
-    let client = context.client()?;
-    match command {
-        Principal::Register(RegisterArgs { who: SubjectArgs { subject, tenant }, owner }) => {
-            let text = format!("principal {subject} of {tenant} registered");
-            let request = v1::RegisterPrincipalRequest { request_id: context.request_id(), tenant, subject, owner };
-            let answer = client.register_principal(request, context.deadline()).await?;
-            recorded(context, &answer, &text)
-        }
-        Principal::List(args) => lists::principals(context, args).await,
-        Principal::Enable(SubjectArgs { subject, tenant }) => {
-            let text = format!("principal {subject} of {tenant} enabled");
-            let request = v1::EnablePrincipalRequest { request_id: context.request_id(), tenant, subject };
-            recorded(context, &client.enable_principal(request, context.deadline()).await?, &text)
-        }
-        Principal::Disable(SubjectArgs { subject, tenant }) => {
-            let text = format!("principal {subject} of {tenant} disabled");
-            let request = v1::DisablePrincipalRequest { request_id: context.request_id(), tenant, subject };
-            let answer = client.disable_principal(request.clone(), context.deadline()).await?;
-            crate::admin::remaining_access::report(context, &client, &request.tenant, &request.subject).await;
-            recorded(context, &answer, &text)
-        }
-    }
 }
 
 pub async fn run_credential(context: &Context, command: Credential) -> Result<(), CliError> {

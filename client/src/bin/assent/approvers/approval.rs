@@ -9,7 +9,8 @@ use clap::{Args, Subcommand};
 use crate::connection::context::Context;
 use crate::connection::credentials::LocalRole;
 use crate::files::json_of;
-use crate::terminal::lists::{self, ListArgs};
+use crate::terminal::approvals;
+use crate::terminal::lists::ListArgs;
 use crate::terminal::output::{CliError, fields, warn};
 use crate::terminal::response::ruling;
 use crate::terminal::shell::operand;
@@ -88,9 +89,9 @@ pub struct ResolveArgs {
 
 pub async fn run(context: &Context, command: Approval) -> Result<ExitCode, CliError> {
     match command {
-        Approval::List(args) => lists::approvals(context, args).await.map(|()| ExitCode::SUCCESS),
+        Approval::List(args) => approvals::list(context, args).await.map(|()| ExitCode::SUCCESS),
         Approval::Show { approval, tenant } => {
-            lists::approval(context, &tenant, &approval).await.map(|()| ExitCode::SUCCESS)
+            approvals::approval(context, &tenant, &approval).await.map(|()| ExitCode::SUCCESS)
         }
         Approval::Answer { approval: approval_id, answer, subject } => {
             let request = v1::AnswerQuestionRequest { request_id: context.request_id(), approval_id, answer, subject };
@@ -161,7 +162,7 @@ fn explained(answer: &mut v1::RulingResponse, action: Action, is_signed: bool) -
     }
     if has("APPROVER_NOT_PERMITTED") {
         return Some(
-            "Not counted: you have already approved, or lack the required role or a personal credential.".to_owned(),
+            "Not counted: you have already approved, or lack the required role or a personal credential. An agent's credential never votes.".to_owned(),
         );
     }
     // The approval outlives a closed run: the agent can repeat the call in another.
@@ -213,8 +214,8 @@ async fn voter(context: &Context, vote: &v1::ResolveApprovalRequest) -> Result<C
         return context.client_as(LocalRole::Approver, "");
     }
     let facts = async {
-        let approval = lists::known_approval(context, "", &vote.approval_id).await?;
-        let call = lists::approval_text(&approval);
+        let (approval, summary) = approvals::known_approval(context, "", &vote.approval_id).await?;
+        let call = approvals::approval_text(&approval, &summary);
         let mut terms: Vec<_> = vote.conditions.iter().map(|condition| ("condition", condition.clone())).collect();
         terms.extend(
             (!vote.inputs.is_empty())

@@ -1,6 +1,8 @@
-//! `assent doctor`: every node looks at its machine and its surroundings, and says what to do.
+//! `assent doctor`: every node looks at its machine and its surroundings, and says what to do. Also checks tenants' policies.
 
-use assent_sdk::v1;
+use std::time::Duration;
+
+use assent_sdk::{Client, Deadline, v1};
 use assent_storage::Location;
 use clap::Args;
 use serde_json::json;
@@ -9,11 +11,15 @@ use crate::connection::context::Context;
 use crate::operators::anchor::lock_probe;
 use crate::terminal::output::{CliError, table, warn};
 
+/// A sick node must not keep the findings back.
+const WHOAMI_TIMEOUT: Duration = Duration::from_secs(2);
+
 /// Where the bucket is tried.
 #[derive(Debug, Args)]
 #[command(
     after_help = "If the environment or a profile has AWS credentials that may delete objects, the command tests the bucket's Object Lock \
-on dedicated test objects and records the result."
+on dedicated test objects and records the result.\n\nThe checks of nodes need an operator. The check of policies needs a tenant admin or an auditor, because an \
+operator cannot read them."
 )]
 pub struct DoctorArgs {
     /// URL of the nodes' bucket from this machine; also permits using the machine's IAM role [default: the one that the nodes use]
@@ -24,13 +30,20 @@ pub struct DoctorArgs {
 pub async fn run(context: &Context, args: DoctorArgs) -> Result<(), CliError> {
     let client = context.client()?;
     let first = client.cluster_info(context.deadline()).await?;
-    // First, so that the nodes tell the new result.
-    let tried = lock_probe::run(context, &client, first.size > 0, args.storage).await?;
-    let mut rows = assent_diagnosis::examine_members(&client, &first, context.deadline().remaining()).await?;
-    rows.extend(rows_of("-", tried));
-    match assent_diagnosis::examine_keys(&client, &first).await {
-        Ok(finding) => rows.extend(rows_of("-", Vec::from_iter(finding))),
-        Err(error) => warn(&format!("warning: the keys of former members were not checked: {error}")),
+    let reads_policies = async |client: &Client| {
+        let caller = client.whoami_stale(Deadline::after(WHOAMI_TIMEOUT)).await;
+        caller.is_ok_and(|caller| ["tenant-admin", "auditor"].contains(&caller.role.as_str()))
+    };
+    let is_reader = first.size > 0 && reads_policies(&client).await;
+    let mut rows = if is_reader { Vec::new() } else { examine_nodes(context, &client, &first, args).await? };
+    if is_reader || context.picking_node("").is_some() {
+        match assent_diagnosis::examine_voters(&context.reader("")?, context.deadline().remaining()).await {
+            Ok(findings) => rows.extend(rows_of("-", findings)),
+            Err(error) if is_reader => return Err(error.into()),
+            Err(error) => warn(&format!("warning: the policies were not checked: {error}")),
+        }
+    } else if first.size > 0 && !context.out().is_json() {
+        warn("note: to check whether policies rely on agents' votes, run this command as a tenant admin or an auditor");
     }
     let bad = rows.iter().filter(|(_, finding)| !finding.good).count();
     let value: Vec<_> = rows
@@ -51,6 +64,23 @@ pub async fn run(context: &Context, args: DoctorArgs) -> Result<(), CliError> {
         1 => Err(CliError::Failed("1 check needs attention".to_owned())),
         _ => Err(CliError::Failed(format!("{bad} checks need attention"))),
     }
+}
+
+async fn examine_nodes(
+    context: &Context,
+    client: &Client,
+    first: &v1::ClusterInfoResponse,
+    args: DoctorArgs,
+) -> Result<Vec<(String, v1::Finding)>, CliError> {
+    // First, so that the nodes tell the new result.
+    let tried = lock_probe::run(context, client, first.size > 0, args.storage).await?;
+    let mut rows = assent_diagnosis::examine_members(client, first, context.deadline().remaining()).await?;
+    rows.extend(rows_of("-", tried));
+    match assent_diagnosis::examine_keys(client, first).await {
+        Ok(finding) => rows.extend(rows_of("-", Vec::from_iter(finding))),
+        Err(error) => warn(&format!("warning: the keys of former members were not checked: {error}")),
+    }
+    Ok(rows)
 }
 
 fn rows_of(node: &str, findings: Vec<v1::Finding>) -> impl Iterator<Item = (String, v1::Finding)> {

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use assent_bundles::BundleSource;
+use assent_bundles::apply::policy_owner_warnings;
 use assent_bundles::offer::{BundleEntry, activations, offer};
 use assent_bundles::text::without_utf16;
 use assent_ledger::hash::Hash;
@@ -77,8 +78,11 @@ pub async fn run(context: &Context, command: Bundle) -> Result<(), CliError> {
     match command {
         Bundle::Offer(OfferArgs { source, tenant }) => {
             let source = read(&source)?;
+            let client = context.client()?;
             let BundleEntry { hash, seq, .. } =
-                offer(&context.client()?.reader(&tenant, context.deadline()), context.request_id(), source).await?;
+                offer(&client.reader(&tenant, context.deadline()), context.request_id(), source.clone()).await?;
+            // Its activation by hash may not be allowed to read it.
+            warn_of_owners(context, &client, &tenant, &source).await;
             let value = json!({"bundle": hash.to_string(), "first_seq": seq.to_string()});
             context.out().emit(&value, || format!("bundle {hash} offered to {tenant} (entry {seq})"))
         }
@@ -115,8 +119,16 @@ pub async fn offer_and_activate(
     context.must_be_fresh("activating a file takes two requests")?;
     let (tenant, environment) = activation::target(context, (tenant, environment), Policy::Source(&source)).await?;
     let client = context.client()?;
-    let hash = offer(&client.reader(&tenant, context.deadline()), context.request_id(), source).await?.hash;
-    activate(context, &client, tenant, environment, hash).await
+    let hash = offer(&client.reader(&tenant, context.deadline()), context.request_id(), source.clone()).await?.hash;
+    activate(context, &client, tenant.clone(), environment, hash).await?;
+    warn_of_owners(context, &client, &tenant, &source).await;
+    Ok(())
+}
+
+async fn warn_of_owners(context: &Context, client: &Client, tenant: &str, source: &[u8]) {
+    for warning in policy_owner_warnings(client, tenant, source, || context.deadline()).await {
+        warn(&format!("warning: {warning}"));
+    }
 }
 
 /// The bundle that was active in an environment before the one that is active now, by the ledger's entries.

@@ -1,17 +1,17 @@
-//! Lists of what holds now: runs, approvals, leases, principals, kill switches, signals, active bundles.
+//! Lists of what holds now: runs, leases, tenants, credentials, kill switches, signals, active bundles.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use assent_bundles::apply::{PEOPLE_VERSION, Roster};
 use assent_sdk::{Client, ClientError, Deadline, v1};
 use clap::Args;
 use serde_json::{Value, json};
 
-use crate::admin::issuer::claims_json;
 use crate::connection::context::Context;
-use crate::terminal::output::{CliError, fields, table, warn};
+use crate::terminal::output::{CliError, table, warn};
 
 /// Records asked for at once.
-const PAGE: u32 = 500;
+pub const PAGE: u32 = 500;
 
 const OWN_TENANT: &str = "Only the credential's own tenant was listed; use --tenant for another.";
 
@@ -26,12 +26,12 @@ pub struct ListArgs {
     subject: String,
     /// Only records in this state; an invalid state is refused with the list's valid ones
     #[arg(long, value_name = "STATE", default_value = "", hide_default_value = true)]
-    status: String,
+    pub status: String,
 }
 
 impl ListArgs {
     /// Checks `--status` against the statuses that the list can have, and converts it to lower case.
-    fn among(mut self, statuses: &[&str]) -> Result<Self, CliError> {
+    pub fn among(mut self, statuses: &[&str]) -> Result<Self, CliError> {
         self.status.make_ascii_lowercase();
         if self.status.is_empty() || statuses.contains(&self.status.as_str()) {
             return Ok(self);
@@ -44,7 +44,7 @@ impl ListArgs {
     }
 
     /// Selects by a flag's status, for lists that the node does not filter. `statuses` names the flag's two values, false first.
-    fn by_flag(self, statuses: [&str; 2]) -> Result<(Self, Option<bool>), CliError> {
+    pub fn by_flag(self, statuses: [&str; 2]) -> Result<(Self, Option<bool>), CliError> {
         let (args, [_, set]) = (self.among(&statuses)?, statuses);
         let wanted = (!args.status.is_empty()).then(|| args.status == set);
         Ok((args, wanted))
@@ -52,13 +52,13 @@ impl ListArgs {
 }
 
 /// One row for people, and the same for machines.
-struct Row {
-    cells: Vec<String>,
-    value: Value,
+pub struct Row {
+    pub cells: Vec<String>,
+    pub value: Value,
 }
 
 /// Prints the list that the flags select.
-async fn show<A>(
+pub async fn show<A>(
     context: &Context,
     args: ListArgs,
     heading: &[&str],
@@ -135,174 +135,6 @@ pub async fn runs(context: &Context, args: ListArgs) -> Result<(), CliError> {
     show(context, args, &heading, Client::runs, rows).await
 }
 
-/// Approvals.
-pub async fn approvals(context: &Context, args: ListArgs) -> Result<(), CliError> {
-    let mut args = args.among(&["pending", "approved", "used", "denied", "expired", "void"])?;
-    // The node lists an approval as used from its last vote on.
-    let only_unstarted = args.status == "approved";
-    if only_unstarted {
-        "used".clone_into(&mut args.status);
-    }
-    let row = |approval: v1::ApprovalInfo| {
-        let (value, status) = (approval_json(&approval), status_text(&approval));
-        let signed = if approval.signatures_required { " signed" } else { "" };
-        let votes = format!("{} of {}{signed}", approval.agreed.len(), approval.required);
-        let inputs = String::from_utf8_lossy(&approval.inputs).into_owned();
-        let inputs = beginning(inputs, &approval.approval_id);
-        let cells = vec![
-            approval.approval_id,
-            status,
-            approval.tool,
-            if approval.end_user.is_empty() {
-                approval.subject
-            } else {
-                format!("{} (for {})", approval.subject, approval.end_user)
-            },
-            votes,
-            approval.roles.join(" "),
-            if approval.start_by.is_empty() { approval.expires } else { approval.start_by },
-            inputs,
-        ];
-        Row { cells, value }
-    };
-    let heading = ["APPROVAL", "STATUS", "TOOL", "SUBJECT", "AGREED", "ROLES", "EXPIRES", "ARGUMENTS"];
-    let rows = |page: v1::ApprovalsResponse| {
-        let wanted = page.approvals.into_iter().filter(|approval| !only_unstarted || !approval.start_by.is_empty());
-        (wanted.map(row).collect(), page.next_after)
-    };
-    show(context, args, &heading, Client::approvals, rows).await
-}
-
-/// An approval's status for people.
-fn status_text(approval: &v1::ApprovalInfo) -> String {
-    if approval.start_by.is_empty() { approval.status.clone() } else { "approved, not started".to_owned() }
-}
-
-/// As much of a long text as has room in a table.
-fn beginning(text: String, approval: &str) -> String {
-    const SHOWN_MAX: usize = 60;
-    let shown: String = text.chars().take(SHOWN_MAX).collect();
-    if shown.len() < text.len() { format!("{shown}… (`assent approval show {approval}`)") } else { text }
-}
-
-fn inputs_json(inputs: &[u8]) -> Value {
-    serde_json::from_slice(inputs).unwrap_or(Value::Null)
-}
-
-/// An approval by its id; `None` when the tenant has none such.
-pub async fn approval_of(
-    context: &Context,
-    client: &Client,
-    tenant: &str,
-    id: &str,
-) -> Result<Option<v1::ApprovalInfo>, CliError> {
-    let mut request = v1::ListRequest { tenant: tenant.to_owned(), limit: PAGE, ..v1::ListRequest::default() };
-    loop {
-        let page = client.approvals(request.clone(), context.deadline()).await?;
-        let found = page.approvals.into_iter().find(|approval| approval.approval_id == id);
-        if found.is_some() || page.next_after.is_empty() {
-            return Ok(found);
-        }
-        request.after = page.next_after;
-    }
-}
-
-/// An approval that must exist.
-pub async fn known_approval(context: &Context, tenant: &str, id: &str) -> Result<v1::ApprovalInfo, CliError> {
-    let found = approval_of(context, &context.reader(tenant)?, tenant, id).await?;
-    found.ok_or_else(|| CliError::Failed(format!("there is no approval {id} in this tenant")))
-}
-
-/// One approval, with everything that a person is asked about.
-pub async fn approval(context: &Context, tenant: &str, id: &str) -> Result<(), CliError> {
-    let found = known_approval(context, tenant, id).await?;
-    context.out().emit(&approval_json(&found), || approval_text(&found))
-}
-
-fn approval_json(found: &v1::ApprovalInfo) -> Value {
-    json!({
-        "approval_id": found.approval_id, "status": found.status, "decision_id": found.decision_id, "tool": found.tool,
-        "environment": found.environment, "subject": found.subject, "on_behalf_of": found.on_behalf_of,
-        "run_id": found.run_id, "roles": found.roles, "required": found.required, "agreed": found.agreed,
-        "fields": found.fields, "expires": found.expires, "conditions": found.conditions,
-        "inputs": inputs_json(&found.inputs), "successor": found.successor,
-        "signatures_required": found.signatures_required, "modified": found.modified, "issuer": found.issuer,
-        "claims": claims_json(&found.claims), "end_user": found.end_user, "binding": found.binding,
-        "question": found.question, "answer": found.answer, "start_by": found.start_by, "reasons": found.reasons,
-        "facts": Vec::from_iter(found.facts.iter().map(|read| json!({"fact": read.fact, "key": read.key, "seq": read.seq}))),
-    })
-}
-
-/// A fact that a decision relied on, and where it came from.
-fn fact_text(v1::FactReference { fact, key, seq }: &v1::FactReference) -> String {
-    let name = match key.as_deref() {
-        _ if fact.is_empty() => "the user's words".to_owned(),
-        None => return format!("{fact} (all rows)"),
-        Some("") => fact.clone(),
-        Some(key) => format!("{fact}[{}]", json!(key)),
-    };
-    if *seq == 0 { format!("{name} (absent)") } else { format!("{name} (entry {seq})") }
-}
-
-/// The calls that can use an approval with this binding; empty if an identical call in any run can.
-pub fn binding_text(binding: &str) -> &str {
-    match binding {
-        "end-user" => "this end user only",
-        "run" => "this run only",
-        other => other,
-    }
-}
-
-/// Whom a call is for, what its decision relied on, and what earlier votes have asked or changed.
-pub fn earlier_terms(found: &v1::ApprovalInfo) -> impl Iterator<Item = (&'static str, String)> {
-    let modified = found.modified.then(|| ("modified", "an approver replaced the agent's arguments".to_owned()));
-    let answer = if found.answer.is_empty() && !found.question.is_empty() { "(none yet)" } else { &found.answer };
-    let texts = [
-        ("end user (claimed)", found.end_user.as_str()),
-        ("valid for", binding_text(&found.binding)),
-        ("question", &found.question),
-        ("agent's answer", answer),
-    ];
-    let texts = texts.into_iter().filter(|(_, text)| !text.is_empty()).map(|(name, text)| (name, text.to_owned()));
-    let reasons = found.reasons.iter().map(|reason| ("reason", reason.clone()));
-    let texts = texts.chain(reasons).chain(found.facts.iter().map(|read| ("relied on", fact_text(read))));
-    texts.chain(modified).chain(found.conditions.iter().map(|condition| ("agreed on condition", condition.clone())))
-}
-
-/// An approval for people, with every argument in full.
-pub fn approval_text(found: &v1::ApprovalInfo) -> String {
-    let any = |list: &[String], none: &str| if list.is_empty() { none.to_owned() } else { list.join(", ") };
-    let mut pairs = vec![
-        ("approval", found.approval_id.clone()),
-        ("status", status_text(found)),
-        ("tool", format!("{} in {}", found.tool, found.environment)),
-        ("requested by", [&[found.subject.clone()][..], &found.on_behalf_of[..]].concat().join(" for ")),
-        ("run", found.run_id.clone()),
-        ("agreed", format!("{} of {}: {}", found.agreed.len(), found.required, any(&found.agreed, "no votes yet"))),
-        ("roles", any(&found.roles, "any approver")),
-        ("may change", any(&found.fields, "any argument")),
-        ("expires", found.expires.clone()),
-    ];
-    let start_by = format!("{}; until the call starts, a denial withdraws the approval", found.start_by);
-    pairs.extend((!found.start_by.is_empty()).then_some(("start by", start_by)));
-    pairs.extend((!found.successor.is_empty()).then(|| ("successor", found.successor.clone())));
-    pairs.extend(found.signatures_required.then(|| ("signatures", "votes in favour need --sign-with".to_owned())));
-    pairs.extend((!found.issuer.is_empty()).then(|| ("verified by", found.issuer.clone())));
-    pairs.extend(found.claims.iter().map(|claim| ("claim", format!("{} = {}", claim.name, claim.value))));
-    pairs.extend(earlier_terms(found));
-    match &inputs_json(&found.inputs) {
-        Value::Object(members) => {
-            let shown = members.iter().map(|(name, value)| format!("{name} = {value}"));
-            pairs.extend(shown.map(|text| ("argument", text)));
-        }
-        _ => pairs.push((
-            "arguments",
-            "not shown: the approval is no longer pending, or this credential may not read them".to_owned(),
-        )),
-    }
-    fields(&pairs)
-}
-
 /// Leases.
 pub async fn leases(context: &Context, args: ListArgs) -> Result<(), CliError> {
     let (args, wanted) = args.by_flag(["active", "revoked"])?;
@@ -341,21 +173,6 @@ pub async fn intents(context: &Context, args: ListArgs) -> Result<(), CliError> 
     show(context, args, &heading, Client::intents, rows).await
 }
 
-/// Principals.
-pub async fn principals(context: &Context, args: ListArgs) -> Result<(), CliError> {
-    let (args, wanted) = args.by_flag(["enabled", "disabled"])?;
-    let row = |one: v1::PrincipalInfo| {
-        let value = json!({"subject": one.subject, "owner": one.owner, "disabled": one.disabled});
-        let state = if one.disabled { "disabled" } else { "enabled" };
-        Row { cells: vec![one.subject, state.to_owned(), one.owner], value }
-    };
-    let rows = |page: v1::PrincipalsResponse| {
-        let selected = page.principals.into_iter().filter(|one| wanted.is_none_or(|flag| one.disabled == flag));
-        (selected.map(row).collect(), page.next_after)
-    };
-    show(context, args, &["PRINCIPAL", "STATE", "OWNER"], Client::principals, rows).await
-}
-
 /// Tenants.
 pub async fn tenants(context: &Context, status: String) -> Result<(), CliError> {
     let row = |one: v1::TenantInfo| {
@@ -376,11 +193,32 @@ pub async fn tenants(context: &Context, status: String) -> Result<(), CliError> 
     print(context, (context.client()?, request), &heading, Client::tenants, rows).await.map(drop)
 }
 
+/// Whether a credential has not ended, and disabling its person would stop it. A disabled agent's still records its denials.
+fn is_personal(one: &v1::CredentialInfo) -> bool {
+    !one.revoked && !one.expired && !one.subject.is_empty() && one.role != "agent"
+}
+
+/// The people behind some credentials; nobody if disabling cannot stop any of them. A node lists a stopped credential as active.
+async fn stoppable_holders(
+    context: &Context,
+    client: &Client,
+    tenant: String,
+    credentials: &[v1::CredentialInfo],
+) -> Result<Roster, ClientError> {
+    let deadline = || context.deadline();
+    if !credentials.iter().any(is_personal) || client.cluster_info(deadline()).await?.kernel_version < PEOPLE_VERSION {
+        return Ok(Roster::default());
+    }
+    let mut roster = Roster::read(client, v1::ListRequest { tenant, ..Default::default() }, 0, deadline).await?;
+    roster.add_holders(client, credentials, deadline).await?;
+    Ok(roster)
+}
+
 /// Credentials.
 pub async fn credentials(context: &Context, args: ListArgs) -> Result<(), CliError> {
     let args = args.among(&["active", "expired", "revoked"])?;
     let (is_implicit, is_system) = (args.tenant.is_empty(), AtomicBool::new(false));
-    let row = |one: v1::CredentialInfo| {
+    let row = |(one, is_stopped): (v1::CredentialInfo, bool)| {
         is_system.store(one.tenant == "-", Ordering::Relaxed);
         let mut value = json!({
             "tenant": one.tenant, "name": one.name, "role": one.role, "subject": one.subject, "revoked": one.revoked,
@@ -393,19 +231,30 @@ pub async fn credentials(context: &Context, args: ListArgs) -> Result<(), CliErr
         if let (Some(members), false) = (value.as_object_mut(), one.last_used.is_empty()) {
             members.insert("last_used".to_owned(), json!(one.last_used));
         }
+        if let (Some(members), true) = (value.as_object_mut(), is_stopped) {
+            members.insert("disabled".to_owned(), json!(true));
+        }
         let used = if one.last_used.is_empty() { "-".to_owned() } else { format!("{:.16}Z", one.last_used) };
         let state = match (one.revoked, one.expired, one.expires.as_str()) {
             (true, ..) => "revoked".to_owned(),
             (_, true, _) => "expired".to_owned(),
+            _ if is_stopped => "disabled with its person".to_owned(),
             (.., "") => "active".to_owned(),
             (.., expires) => format!("active until {expires:.19}Z"),
         };
         let subject = if one.subject.is_empty() { "(tenant-wide)".to_owned() } else { one.subject };
         Row { cells: vec![one.tenant, one.name, one.role, state, subject, used], value }
     };
-    let rows = |page: v1::CredentialsResponse| (page.credentials.into_iter().map(row).collect(), page.next_after);
-    show(context, args, &["TENANT", "NAME", "ROLE", "STATE", "SUBJECT", "LAST USED"], Client::credentials, rows)
-        .await?;
+    let page = async |client: &Client, request: v1::ListRequest, deadline| {
+        let page = client.credentials(request.clone(), deadline).await?;
+        let roster = stoppable_holders(context, client, request.tenant, &page.credentials).await?;
+        let rows = page.credentials.into_iter().map(|one| {
+            let is_stopped = is_personal(&one) && roster.disabled_by(&one.subject).is_some();
+            row((one, is_stopped))
+        });
+        Ok((rows.collect::<Vec<Row>>(), page.next_after))
+    };
+    show(context, args, &["TENANT", "NAME", "ROLE", "STATE", "SUBJECT", "LAST USED"], page, |page| page).await?;
     // An operator's list is not empty, because it contains the operator.
     if is_implicit && is_system.load(Ordering::Relaxed) && !context.out().is_json() {
         warn(OWN_TENANT);

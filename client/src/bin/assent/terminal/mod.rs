@@ -1,5 +1,6 @@
 //! Terminal input and output that all commands share: tables, JSON, errors, prompts and time values.
 
+pub mod approvals;
 pub mod clock;
 pub mod confirm;
 pub mod csv;

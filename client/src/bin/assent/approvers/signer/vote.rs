@@ -10,7 +10,7 @@ use crate::connection::context::Context;
 use crate::connection::credentials::LocalRole;
 use crate::files;
 use crate::terminal::output::{CliError, fields, warn};
-use crate::terminal::{confirm, lists};
+use crate::terminal::{approvals, confirm};
 
 /// Casts a signed vote; `None` if the approval cannot take a signature.
 pub async fn cast(
@@ -32,7 +32,7 @@ pub async fn cast(
         });
         return Ok(None);
     }
-    let approval = lists::approval_of(context, &client, "", &vote.approval_id).await?.unwrap_or_default();
+    let approval = approvals::approval_of(context, &client, "", &vote.approval_id).await?.unwrap_or_default();
     let (facts, question) = (facts(vote, &terms, &approval), format!("Sign this vote as {}?", key.subject));
     // With a credential that the CLI picks, the question is asked even with --yes.
     if !is_unattended && context.picking_node("").is_none() {
@@ -59,7 +59,7 @@ fn facts(vote: &v1::ResolveApprovalRequest, terms: &v1::VoteTermsResponse, appro
         ("expires", terms.expires.clone()),
         ("arguments", text(&terms.inputs)),
     ];
-    pairs.extend(lists::earlier_terms(approval));
+    pairs.extend(approvals::earlier_terms(approval));
     pairs.push(("vote", vote.action().as_str_name().trim_start_matches("APPROVAL_ACTION_").to_ascii_lowercase()));
     pairs.extend((!vote.inputs.is_empty()).then(|| ("runs instead with", text(&vote.inputs))));
     pairs.extend(vote.conditions.iter().map(|condition| ("condition", condition.clone())));

@@ -98,7 +98,7 @@ impl ApprovalCheck<'_> {
     /// The run that opened an approval and that records its votes. The check never votes on an agent's real call.
     async fn own_run(&mut self, id: &str) -> Result<String, Found> {
         let pending = self.pending.take();
-        let found = crate::terminal::lists::approval_of(self.deployment.context, self.approver, "", id).await;
+        let found = crate::terminal::approvals::approval_of(self.deployment.context, self.approver, "", id).await;
         let found = found.map_err(|e| Found::NotRun(format!("the approver cannot read pending approval {id}: {e}")))?;
         let approval = found.ok_or_else(|| Found::NotRun(format!("the approver's tenant has no approval {id}")))?;
         if !(approval.run_id.starts_with(RUN_PREFIX) && approval.run_id.ends_with(PART)) {

@@ -1,0 +1,163 @@
+//! The links between the subjects of one person.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use assent_calls::kind;
+use assent_ledger::entry::EntryView;
+use assent_sdk::{ClientError, v1};
+use serde::Deserialize;
+
+use super::error::ApplyError;
+use super::plan::{Action, Ledger, Plan, Scope};
+use super::principals::Principal;
+use super::roster::Roster;
+
+pub const SUBJECTS_MAX: usize = 8;
+
+/// Who is one person, by the ledger's links and further ones.
+pub struct Persons<'a> {
+    roster: &'a Roster,
+    /// The subjects whose person differs from the ledger's.
+    changed: BTreeMap<String, BTreeSet<String>>,
+}
+
+impl<'a> Persons<'a> {
+    /// Adds the declared links to those of the ledger, whether or not the ledger would accept them.
+    pub fn of(roster: &'a Roster, declared: &[Principal]) -> Persons<'a> {
+        let mut persons = Persons { roster, changed: BTreeMap::new() };
+        for (subject, other) in declared.iter().flat_map(Principal::links) {
+            // An oversized person is a conflict, and copying one for each of its subjects takes quadratic time.
+            let joined = persons.joined(subject, other);
+            if joined.len() <= SUBJECTS_MAX * SUBJECTS_MAX {
+                persons.set(&joined);
+            }
+        }
+        persons
+    }
+
+    fn joined(&self, subject: &str, other: &str) -> BTreeSet<String> {
+        &self.subjects_of(subject) | &self.subjects_of(other)
+    }
+
+    /// A subject and those that are linked to it.
+    pub fn subjects_of(&self, subject: &str) -> BTreeSet<String> {
+        self.changed.get(subject).cloned().unwrap_or_else(|| self.roster.subjects_of(subject))
+    }
+
+    fn set(&mut self, person: &BTreeSet<String>) {
+        self.changed.extend(person.iter().map(|subject| (subject.clone(), person.clone())));
+    }
+
+    /// Plans the links that an admin made and that the files omit, for the enabled principals that have a list of links.
+    pub async fn prune(
+        &mut self,
+        plan: &mut Plan<'_>,
+        scope: Scope<'_>,
+        declared: &[&Principal],
+    ) -> Result<(), ApplyError> {
+        let links = declared.iter().flat_map(|principal| principal.links());
+        let listed: BTreeSet<&str> = links.flat_map(|(subject, other)| [subject, other]).collect();
+        let (mut by_admins, mut seen) = (None, BTreeSet::new());
+        for principal in declared.iter().filter(|principal| principal.linked.is_some()) {
+            let mut person = self.subjects_of(&principal.subject);
+            let is_unlisted = |subject: &&String| **subject != principal.subject && !listed.contains(subject.as_str());
+            let unlisted: BTreeSet<String> = person.iter().filter(is_unlisted).cloned().collect();
+            if unlisted.is_empty() || !seen.insert(person.clone()) {
+                continue;
+            }
+            let links = match &mut by_admins {
+                Some(links) => links,
+                None => by_admins.insert(made_by_admins(plan.ledger, scope.tenant).await?),
+            };
+            let stays = &person - &unlisted;
+            let joins = |subject: &String, (one, other): &(String, String)| {
+                (one == subject && stays.contains(other)) || (other == subject && stays.contains(one))
+            };
+            let manual: Vec<_> =
+                unlisted.iter().filter(|subject| links.iter().any(|link| joins(subject, link))).collect();
+            for &subject in &manual {
+                let resource = scope.resource("link", subject);
+                if manual.len() < unlisted.len()
+                    && self.roster.people.get(subject).is_some_and(|it| !it.issuer.is_empty())
+                {
+                    // Unlinking would also separate it from the subjects that its sign-ins have linked.
+                    let detail =
+                        format!("linked to {}, which the files omit; see `assent principal unlink`", principal.subject);
+                    if plan.prunes {
+                        plan.drift(resource, detail)
+                    } else {
+                        plan.keep(resource, detail)
+                    }
+                    continue;
+                }
+                let (tenant, removal) = (scope.tenant.to_owned(), format!("unlink it from {}", principal.subject));
+                let request = v1::UnlinkSubjectRequest { tenant, subject: subject.clone(), ..Default::default() };
+                plan.unlisted(resource, &removal, plan.ledger.send(request));
+                if plan.prunes {
+                    person.remove(subject);
+                    self.set(&person);
+                    self.set(&BTreeSet::from([subject.clone()]));
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Plans the declared links that the ledger lacks. `disabled` has the subjects that are disabled by then.
+pub fn plan(
+    plan: &mut Plan<'_>,
+    scope: Scope<'_>,
+    roster: &Roster,
+    declared: &[Principal],
+    disabled: &BTreeSet<String>,
+) {
+    let mut persons = Persons::of(roster, &[]);
+    for (subject, other) in declared.iter().flat_map(Principal::links) {
+        let (resource, joined) = (scope.resource("principal", subject), persons.joined(subject, other));
+        match (disabled.contains(subject), disabled.contains(other)) {
+            _ if persons.subjects_of(subject).contains(other) => {}
+            (true, true) => plan.keep(resource, format!("not linked to {other} while both are disabled")),
+            (true, false) | (false, true) => {
+                let detail =
+                    format!("cannot link {other}, because only one of them is disabled; set `disabled` for the person");
+                plan.conflict(resource, detail);
+            }
+            _ if !plan.supports_people(resource, "a link") => {}
+            _ if joined.len() > SUBJECTS_MAX => {
+                plan.conflict(resource, format!("cannot link {other}: a person has at most {SUBJECTS_MAX} subjects"));
+            }
+            _ => {
+                let item = resource.item(Action::Update, format!("link {other}"));
+                let (tenant, subject, other) = (scope.tenant.to_owned(), subject.to_owned(), other.to_owned());
+                plan.request(item, v1::LinkSubjectsRequest { tenant, subject, other, ..Default::default() });
+                persons.set(&joined);
+            }
+        }
+    }
+}
+
+/// The body of `assent.person.linked`, or without `other` of `assent.person.unlinked`.
+#[derive(Deserialize)]
+struct LinkChange {
+    subject: String,
+    other: Option<String>,
+}
+
+/// The links that admins made and that still hold. No list tells them from those of sign-ins, so the node scans the tenant's entries.
+async fn made_by_admins(ledger: Ledger<'_>, tenant: &str) -> Result<Vec<(String, String)>, ClientError> {
+    let (reader, mut records) = (ledger.client.reader(tenant, ledger.deadline()), Vec::new());
+    for kind in [kind::PERSON_LINKED, kind::PERSON_UNLINKED] {
+        records.extend(reader.of_kind(kind).entries().await?.collect().await?);
+    }
+    records.sort_by_key(|record| record.seq);
+    let mut links: Vec<(String, String)> = Vec::new();
+    for record in records {
+        let body = EntryView::parse(&record.leaf).ok().and_then(|entry| serde_json::from_str(entry.body).ok());
+        match body.ok_or_else(|| ClientError::Protocol(format!("entry {} is malformed", record.seq)))? {
+            LinkChange { subject, other: Some(other) } => links.push((subject, other)),
+            LinkChange { subject, other: None } => links.retain(|(one, other)| *one != subject && *other != subject),
+        }
+    }
+    Ok(links)
+}
