@@ -1,5 +1,7 @@
 //! Invariant: payload text goes only to callers that may read it, and each node's reads are recorded once.
 
+mod approvers;
+
 use std::collections::BTreeMap;
 
 use assent_chaos_tests::support::commands::SUBJECT;
@@ -151,6 +153,7 @@ async fn a_monitor_follows_the_record_without_any_payload_text() {
         let me = monitor.whoami(deadline()).await.unwrap();
         assert_eq!([me.tenant, me.name, me.role, me.subject], [tenant, name, "monitor", ""]);
         let blank = v1::ApprovalInfo { inputs: Default::default(), conditions: Vec::new(), ..seen.clone() };
+        let blank = v1::ApprovalInfo { caller_roles: Vec::new(), caller_agreed: false, ..blank };
         assert_eq!(monitor.approvals(list(), deadline()).await.unwrap().approvals, [blank]);
         let decision = entries(&monitor, "dare.policy.decision").await.remove(0);
         let payload = v1::PayloadRequest { tenant: TENANT.into(), ..first_payload(&decision, SUBJECT) };

@@ -84,7 +84,7 @@ fn relied_on(payload: &[u8]) -> Option<Vec<FactReference>> {
     let reference = |read: &Value| {
         let text = |name: &str| read.get(name).and_then(Value::as_str).map(str::to_owned);
         let seq = read.get("entry").and_then(Value::as_u64).unwrap_or(0);
-        FactReference { fact: text("fact").unwrap_or_default(), key: text("key"), seq }
+        FactReference { fact: text("fact").unwrap_or_default(), key: text("key"), seq, value: String::new() }
     };
     Some(serde_json::from_slice::<Value>(payload).ok()?.get("relied_on")?.as_array()?.iter().map(reference).collect())
 }

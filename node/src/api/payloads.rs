@@ -1,5 +1,5 @@
-//! Payloads in plain text: for a tenant's admins and auditors, the ledger's auditors, and whoever wrote them. What agents may know of each other
-//! goes through the memory firewall and not past it.
+//! Payloads in plain text: for a tenant's admins and auditors, the ledger's auditors, their authors, and a call's approvers. What agents may
+//! know of each other goes through the memory firewall and not past it.
 
 use assent_kernel::command::{Caller, Role};
 use assent_ledger::entry::EntryView;
@@ -11,7 +11,7 @@ use assent_requests::field;
 
 use super::limits::{AUTHOR_SEARCH_MAX, PAGE_BYTES_MAX, PAYLOADS_MAX};
 use super::scans::{SLICE_ROWS, Scan};
-use super::{Api, authors, convert, errors};
+use super::{Api, approvals, authors, convert, errors};
 use crate::consensus::outcome::ApiError;
 use crate::lifecycle::payload_reads::Disclosure;
 use crate::store::StoreError;
@@ -20,7 +20,7 @@ use crate::store::StoreError;
 pub(super) async fn read(scan: &Scan, request: &PayloadRequest) -> Result<PayloadResponse, ApiError> {
     let tenant = tenant_of(&request.tenant, &scan.caller)?;
     let commitment = field::hash("commitment", &request.commitment)?;
-    if !reads_all(&scan.caller) {
+    if !reads_all(&scan.caller) && !approvals::is_of_own_call(scan, commitment, request).await? {
         must_have_written(scan, &tenant, commitment, request).await?;
     }
     let result = disclose(scan, &tenant, vec![commitment], request.with_key).await?.pop();
@@ -143,7 +143,7 @@ async fn must_have_written(
     }
     Err(ApiError::forbidden(
         "only the tenant's admins and auditors and the payload's author may read it; as the author, specify the entry's seq and the \
-         subject that you asserted",
+         subject that you asserted. An approver reads a call's arguments and notes with the entry's seq and an approval_id or vote_seq",
     ))
 }
 

@@ -8,6 +8,7 @@ use assent_ledger::ids::{TenantId, Time};
 use assent_ledger::signing::{ApproverKey, Signers};
 use assent_proto::v1::{ApproverKeyInfo, AuthorizationInfo, SignersResponse, VoteTermsResponse};
 
+use super::approvals;
 use crate::consensus::outcome::ApiError;
 
 /// A tenant's keys, requests and authorizations.
@@ -93,5 +94,13 @@ pub(super) fn vote_terms(
         return Err(ApiError::forbidden("only approvers, tenant admins and auditors may read a vote's terms"));
     }
     let terms = assent_requests::vote_terms(state, &origin(state), tenant, id);
-    terms.ok_or_else(|| ApiError::not_found(format!("tenant {tenant} has no such approval; check its id")))
+    let terms =
+        terms.ok_or_else(|| ApiError::not_found(format!("tenant {tenant} has no such approval; check its id")))?;
+    // Signable terms contain the arguments.
+    if terms.signable && !approvals::sees_text(state, caller, id) {
+        return Err(ApiError::forbidden(
+            "you have none of the roles that this approval asks for, so you may not read its arguments or vote on it",
+        ));
+    }
+    Ok(terms)
 }

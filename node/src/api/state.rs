@@ -3,17 +3,15 @@
 use std::sync::Arc;
 
 use assent_kernel::command::{Caller, Role};
-use assent_kernel::decide::{counting_votes, default_limits, effective_limits, grant_deadline, is_void, successor};
-use assent_kernel::event::{ANSWER_ROLE, QUESTION_ROLE};
-use assent_kernel::state::keys::{
-    ApprovalDetailsRecord, ApprovalSignaturesRecord, ApprovalStatus, IssuersRecord, RestoredRecord,
-};
+use assent_kernel::decide::people::Person;
+use assent_kernel::decide::{default_limits, effective_limits, is_void};
+use assent_kernel::state::keys::{IssuerOptionsRecord, IssuersRecord};
 use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::ids::{Seq, TenantId};
 use assent_proto::v1;
 use assent_proto::v1::ListRequest;
 use assent_proto::v1::state_server::State;
-use assent_requests::{field, issuer_message, quota_infos};
+use assent_requests::{field, issuer_message_with, quota_infos};
 use prost::Message;
 use tonic::{Request, Response, Status};
 
@@ -23,7 +21,6 @@ use super::scans::{SLICE_ROWS, Scan};
 use super::{Api, convert, errors, sees_everything};
 use crate::consensus::outcome::ApiError;
 use crate::lifecycle::last_use;
-use crate::lifecycle::payload_reads::Disclosure;
 
 /// Serves `State`.
 pub struct StateService {
@@ -55,20 +52,20 @@ impl StateService {
 }
 
 /// A page that is being filled, slice by slice.
-struct Page<T> {
-    request: ListRequest,
+pub(super) struct Page<T> {
+    pub(super) request: ListRequest,
     limit: usize,
     items: Vec<T>,
     bytes: usize,
     looked_at: usize,
     /// Where the next slice, or the next page, begins; empty when the page is complete and the last one.
-    after: String,
+    pub(super) after: String,
     is_complete: bool,
 }
 
 impl<T: Message + 'static> Page<T> {
     /// Runs `step` in one slice after another until it completes the page.
-    async fn fill(
+    pub(super) async fn fill(
         scan: &Scan,
         request: ListRequest,
         step: impl Fn(&Api, &mut Self) -> Result<(), ApiError> + Clone + Send + 'static,
@@ -83,12 +80,12 @@ impl<T: Message + 'static> Page<T> {
     }
 
     /// How many rows the next slice reads.
-    fn rows_wanted(&self) -> usize {
+    pub(super) fn rows_wanted(&self) -> usize {
         SLICE_ROWS.min(EXAMINED_MAX - self.looked_at)
     }
 
     /// Adds the rows of a slice, each with its name.
-    fn add<R>(&mut self, rows: Vec<(String, R)>, item: impl Fn(&ListRequest, String, R) -> Option<T>) {
+    pub(super) fn add<R>(&mut self, rows: Vec<(String, R)>, item: impl Fn(&ListRequest, String, R) -> Option<T>) {
         let is_last = rows.len() < self.rows_wanted();
         for (name, row) in rows {
             if self.items.len() == self.limit || self.bytes > PAGE_BYTES_MAX {
@@ -108,7 +105,8 @@ impl<T: Message + 'static> Page<T> {
     }
 }
 
-async fn list<T: Message + 'static>(
+/// A page of a tenant's records under one kind of key.
+pub(super) async fn list<T: Message + 'static>(
     scan: &Scan,
     request: ListRequest,
     key: fn(TenantId, String) -> StateKey,
@@ -209,9 +207,12 @@ fn issuers(scan: &Scan, request: &ListRequest) -> Result<v1::IssuersResponse, Ap
         return Err(ApiError::forbidden("only operators, tenant admins and auditors may list issuers"));
     }
     let (tenant, limit) = (tenant_of(&request.tenant, &scan.caller)?, page_size(request.limit.into())?);
-    let all = IssuersRecord::of(scan.api.node.store().view().as_ref(), &tenant).issuers;
-    let mut rest =
-        all.into_iter().map(|known| issuer_message(known.issuer)).filter(|issuer| issuer.name > request.after);
+    let view = scan.api.node.store().view();
+    let all = IssuersRecord::of(view.as_ref(), &tenant).issuers.into_iter().map(|known| {
+        let options = IssuerOptionsRecord::of(view.as_ref(), &tenant, &known.issuer.name).options;
+        issuer_message_with(known.issuer, options)
+    });
+    let mut rest = all.filter(|issuer| issuer.name > request.after);
     let issuers: Vec<_> = rest.by_ref().take(limit).collect();
     let next_after = rest.next().and(issuers.last()).map(|last| last.name.clone()).unwrap_or_default();
     Ok(v1::IssuersResponse { issuers, next_after })
@@ -233,124 +234,12 @@ async fn quotas(scan: &Scan, request: &v1::QuotasRequest) -> Result<v1::QuotasRe
     Ok(v1::QuotasResponse { tenant: tenant.to_string(), quotas: quota_infos(&limits) })
 }
 
-async fn approvals(scan: &Scan, request: ListRequest) -> Result<v1::ApprovalsResponse, ApiError> {
-    let (tenant, caller) = (tenant_of(&request.tenant, &scan.caller)?, scan.caller.clone());
-    let status = request.status.clone();
-    let (approvals, next_after) = list(scan, request, StateKey::Approval, write::approval).await?;
-    let of = tenant.clone();
-    let page = scan.slice(move |api| Ok(api.detailed(&of, &caller, &status, approvals, next_after))).await?;
-    if reviews_calls(&scan.caller) {
-        let has_text = |approval: &&v1::ApprovalInfo| {
-            !(approval.inputs.is_empty()
-                && approval.conditions.is_empty()
-                && approval.question.is_empty()
-                && approval.answer.is_empty())
-        };
-        let disclosure =
-            Disclosure { waiting_calls: page.approvals.iter().filter(has_text).count(), ..Disclosure::default() };
-        scan.api.node.count_payload_reads(&tenant, &scan.caller, disclosure);
-    }
-    Ok(page)
-}
-
-/// Whether a caller's tenant or principal is disabled.
+/// Whether a caller's tenant or person is disabled.
 pub(super) fn is_disabled(state: &impl StateRead, caller: &Caller) -> bool {
-    let principal = caller.subject.clone().map(|subject| StateKey::Principal(caller.tenant.clone(), subject));
-    principal.into_iter().chain([StateKey::Tenant(caller.tenant.clone())]).any(|key| match state.get(&key).as_deref() {
-        Some(Record::Principal(known)) => known.disabled,
-        Some(Record::Tenant(known)) => known.disabled,
-        _ => false,
-    })
-}
-
-/// Fills in the fields that depend on other records than the approval's own.
-fn add_related(state: &impl StateRead, tenant: &TenantId, approval: &mut v1::ApprovalInfo) {
-    let id = &approval.approval_id;
-    approval.successor = successor(state, tenant, &approval.decision_id, id).unwrap_or_default();
-    approval.binding =
-        ApprovalDetailsRecord::of(state, tenant, id).binding.map(|it| it.name().to_owned()).unwrap_or_default();
-    approval.signatures_required =
-        ApprovalSignaturesRecord::of(state, tenant, id).is_some_and(|record| record.demanded);
-    let record = state.get(&StateKey::Approval(tenant.clone(), id.clone()));
-    let Some(Record::Approval(known)) = record.as_deref() else { return };
-    // The kernel records this only when the agent retries.
-    if !approval.start_by.is_empty() && known.votes.last().is_some_and(|vote| RestoredRecord::voids(state, vote.seq)) {
-        (approval.status, approval.start_by) = (ApprovalStatus::Void.name().to_owned(), String::new());
-    }
-    if known.status == ApprovalStatus::Pending {
-        let votes = counting_votes(state, tenant, id, &known.votes);
-        approval.agreed = votes.iter().map(|vote| vote.approver.clone()).collect();
-        let call = state.get(&StateKey::PendingCall(tenant.clone(), id.clone()));
-        approval.modified = matches!(call.as_deref(), Some(Record::PendingCall(call)) if call.modified.is_some());
-        if let Some(Record::PendingIdentity(known)) =
-            state.get(&StateKey::PendingIdentity(tenant.clone(), id.clone())).as_deref()
-        {
-            approval.issuer.clone_from(&known.identity.issuer);
-            approval.claims = convert::terms::details(&known.identity.claims);
-        }
-    }
-}
-
-/// Whether a caller sees the payload text of all approvals: their arguments and conditions.
-fn reviews_calls(caller: &Caller) -> bool {
-    matches!(caller.role, Role::Approver | Role::TenantAdmin | Role::Auditor)
-}
-
-impl Api {
-    /// Approvals, with the arguments that people are asked about for those who answer and those who audit.
-    fn detailed(
-        &self,
-        tenant: &TenantId,
-        caller: &Caller,
-        status: &str,
-        mut approvals: Vec<v1::ApprovalInfo>,
-        mut next_after: String,
-    ) -> v1::ApprovalsResponse {
-        for approval in &mut approvals {
-            let (view, id) = (self.node.store().view(), &approval.approval_id);
-            let deadline = grant_deadline(view.as_ref(), tenant, id, self.node.now());
-            approval.start_by = deadline.map(|time| time.to_string()).unwrap_or_default();
-            add_related(view.as_ref(), tenant, approval);
-        }
-        approvals.retain(|approval| write::wanted(status, &approval.status));
-        if !reviews_calls(caller) {
-            let own = caller.subject.as_ref().filter(|_| caller.role == Role::Agent);
-            let others = approvals.iter_mut().filter(|approval| Some(&approval.subject) != own);
-            others.for_each(|approval| approval.conditions.clear());
-            return v1::ApprovalsResponse { approvals, next_after };
-        }
-        let mut bytes = 0;
-        for position in 0..approvals.len() {
-            let Some(approval) = approvals.get_mut(position) else { break };
-            self.add_payloads(tenant, approval);
-            bytes += approval.encoded_len();
-            if bytes > PAGE_BYTES_MAX {
-                next_after.clone_from(&approval.approval_id);
-                approvals.truncate(position + 1);
-            }
-        }
-        v1::ApprovalsResponse { approvals, next_after }
-    }
-
-    /// Adds the payload text that approvers need, until the call starts or ends. Nothing is added once a part of the call was erased.
-    fn add_payloads(&self, tenant: &TenantId, approval: &mut v1::ApprovalInfo) {
-        let view = self.node.store().view();
-        let call = view.get(&StateKey::PendingCall(tenant.clone(), approval.approval_id.clone()));
-        let Some(Record::PendingCall(call)) = call.as_deref() else { return };
-        let erased = |payload| view.get(&StateKey::ErasedPayload(tenant.clone(), payload)).is_some();
-        if approval.status == ApprovalStatus::Denied.name() || call.payloads.iter().copied().any(erased) {
-            return;
-        }
-        approval.inputs = call.modified.clone().unwrap_or_else(|| call.evaluate.inputs.clone()).into();
-        approval.end_user = call.evaluate.context.end_user().unwrap_or_default().to_owned();
-        let details = ApprovalDetailsRecord::of(view.as_ref(), tenant, &approval.approval_id);
-        approval.question = details.question.and_then(|seq| self.stored_text(seq, QUESTION_ROLE)).unwrap_or_default();
-        approval.answer = details.answer.and_then(|seq| self.stored_text(seq, ANSWER_ROLE)).unwrap_or_default();
-        // The first payload is the input of the decision that waits.
-        if let Some(seq) = call.payloads.first().and_then(|input| self.node.store().entry_of_payload(tenant, input)) {
-            (approval.facts, approval.reasons) = self.grounds_of(seq).unwrap_or_default();
-        }
-    }
+    let tenant = &caller.tenant;
+    let is_stopped = |subject: &str| Person::of(state, tenant, subject).disabled_by(state, tenant).is_some();
+    matches!(state.get(&StateKey::Tenant(tenant.clone())).as_deref(), Some(Record::Tenant(known)) if known.disabled)
+        || caller.subject.as_deref().is_some_and(is_stopped)
 }
 
 /// The number of rows that a request's `limit` stands for.
@@ -393,7 +282,7 @@ impl State for StateService {
 
     async fn approvals(&self, request: Request<ListRequest>) -> Result<Response<v1::ApprovalsResponse>, Status> {
         let (scan, request) = self.scan(request).await?;
-        approvals(&scan, request).await.map(Response::new).map_err(|e| self.api.failed(e))
+        super::approvals::list(&scan, request).await.map(Response::new).map_err(|e| self.api.failed(e))
     }
 
     async fn leases(&self, request: Request<ListRequest>) -> Result<Response<v1::LeasesResponse>, Status> {
@@ -439,6 +328,11 @@ impl State for StateService {
     async fn principals(&self, request: Request<ListRequest>) -> Result<Response<v1::PrincipalsResponse>, Status> {
         let (principals, next_after) = self.list(request, StateKey::Principal, write::principal).await?;
         Ok(Response::new(v1::PrincipalsResponse { principals, next_after }))
+    }
+
+    async fn people(&self, request: Request<ListRequest>) -> Result<Response<v1::PeopleResponse>, Status> {
+        let (scan, request) = self.scan(request).await?;
+        super::people::list(&scan, request).await.map(Response::new).map_err(|e| self.api.failed(e))
     }
 
     async fn kill_switches(&self, request: Request<ListRequest>) -> Result<Response<v1::KillSwitchesResponse>, Status> {
