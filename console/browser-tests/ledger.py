@@ -22,6 +22,9 @@ PEOPLE = {
     "owner": ("approver", "mira@dunmore.example"),
     "admin": ("tenant-admin", "tom@dunmore.example"),
     "auditor": ("auditor", "iris@audit.example"),
+    "reviewer": ("reviewer", "fraud-check"),
+    "reviewer2": ("reviewer", "spam-check"),
+    "outsider": ("approver", "sam@dunmore.example"),
 }
 
 

@@ -33,6 +33,7 @@ tools:
       key: {type: string, required: true}
   - name: payouts.send
     description: Transfers money to a claimant's bank account.
+    summary: Pay {amount_minor:cents} {currency} for claim {claim_id}
     class: payouts
     action: send
     category: irreversible_write

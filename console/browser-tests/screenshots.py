@@ -26,6 +26,7 @@ LOOKS: dict[str, dict[str, Any]] = {
     "dark": {"color_scheme": "dark"},
     "phone": {"phone": True, "device_scale_factor": 2},
 }
+NAMES = {"ada@dunmore.example": "Ada Lindqvist", "ben@dunmore.example": "Ben Okafor"}
 
 
 class PacedTenant(Tenant):
@@ -47,6 +48,7 @@ def pages(approval: str) -> dict[str, tuple[str | None, str]]:
         "runs": ("admin", "/runs"),
         "run": ("admin", "/runs/claim-2077"),
         "policy": ("admin", "/policy"),
+        "people": ("admin", "/people"),
         "evidence": ("auditor", "/evidence"),
         "cluster": ("operator", "/cluster"),
     }
@@ -83,6 +85,8 @@ def main() -> None:
         tenant = PacedTenant(ledger, "dunmore")
         trickle(tenant, arguments.minutes)
         approval = working_day(tenant)
+        for subject, name in NAMES.items():
+            tenant.cli("admin", "principal", "name", subject, name, "--tenant", tenant.name)
         browser = launch(stack.enter_context(sync_playwright()))
         for name, (who, path) in pages(approval).items():
             shoot(browser, console, tenant.token(who) if who else None, path, arguments.out / name)

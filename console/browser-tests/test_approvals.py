@@ -176,7 +176,7 @@ def test_another_approvers_change_must_be_reviewed(visit: Visit, tenant: Tenant)
     expect(page.get_by_role("dialog")).to_contain_text("The arguments have changed")
     expect(button(page, "Approve call")).to_be_disabled()
     page.keyboard.press("Escape")
-    expect(page.locator(".arguments")).to_contain_text("490000")
+    expect(page.locator(".arguments")).to_contain_text(["490000", "450000"])
     expect(page.get_by_role("region", name="Votes")).to_contain_text("1 of 2 agreed")
     expect(button(page, "Approve")).to_be_disabled()
 

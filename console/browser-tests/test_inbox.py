@@ -179,9 +179,8 @@ def test_a_mail_with_crlf_is_read_and_edited_as_text(visit: Visit, tenant: Tenan
 
 
 def test_an_admin_sees_budgets_and_kill_switches_and_lifts_a_restriction(visit: Visit, tenant: Tenant) -> None:
-    tenant.call("documents.read", {"claim_id": "C-1"})
     page = visit(tenant, "admin", f"/approvals/{tenant.ask('payouts.send', payout(90000))}")
-    expect(page.get_by_role("region", name="Budgets")).to_contain_text("15800 of 20000")
+    expect(page.locator(".request-head")).to_contain_text("payouts-per-day: 5000 of 5000 calls left (day)")
     tenant.cli("admin", "run", "set-mode", "claim-1", "restricted", "--tenant", tenant.name)
     page.goto("/runs/claim-1")
     button(page, "Lift restriction").click()

@@ -88,7 +88,7 @@ def test_a_passkey_approval_verifies_offline_and_cannot_be_forged(
     page.goto(f"/approvals/{approval}")
     button(page, "Approve").click()
     button(page, "Approve call").click()
-    expect(page.get_by_text("The call waits for more approvers")).to_be_visible()
+    expect(page.get_by_text("The call waits for more votes")).to_be_visible()
 
     # An operator has Ada's token and her signature.
     signature = recorded_signature(tenant)

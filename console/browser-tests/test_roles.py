@@ -22,7 +22,8 @@ def approval(dunmore: Tenant) -> str:
     ("who", "reads_request", "obstacle", "run_actions", "reads_payloads"),
     [
         ("claims-1", False, "only approvers can answer", [], False),
-        ("approver", True, None, ["Release run"], False),
+        # This approver denied the run's payout.
+        ("approver", True, None, ["Release run"], True),
         ("owner", True, "an agent that you own", ["Release run"], False),
         ("admin", True, "needs the role claims-lead", ["Export evidence", "Kill switch", "Release run"], True),
         ("auditor", True, "only approvers can answer", ["Export evidence"], True),

@@ -21,7 +21,8 @@ struct Asset {
 
 const ASSETS: &[Asset] = include!(concat!(env!("OUT_DIR"), "/assets.rs"));
 /// The first path segments of the pages. The browser routes within them.
-const PAGES: [&str; 9] = ["", "approvals", "activity", "runs", "policy", "evidence", "usage", "cluster", "sign-in"];
+const PAGES: [&str; 10] =
+    ["", "approvals", "activity", "runs", "policy", "people", "evidence", "usage", "cluster", "sign-in"];
 
 /// Each asset with its entity tag.
 static BY_PATH: LazyLock<HashMap<&str, (&Asset, String)>> = LazyLock::new(|| {
@@ -58,4 +59,16 @@ pub async fn serve(State(app): State<App>, method: Method, uri: Uri, headers: He
         return Ok((StatusCode::NOT_MODIFIED, caching).into_response());
     }
     Ok((status, caching, [(CONTENT_TYPE, asset.media_type)], body).into_response())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::PAGES;
+
+    #[test]
+    fn every_route_of_the_browser_is_a_page() {
+        let routes = include_str!("../web/routes.js").split("{ name: \"").skip(1);
+        let names: Vec<_> = routes.filter_map(|rest| rest.split('"').next()).filter(|name| *name != "demo").collect();
+        assert!(!names.is_empty() && names.iter().all(|name| PAGES.contains(name)), "{names:?}");
+    }
 }

@@ -55,8 +55,8 @@ pub const TENANTS_MAX: usize = 10_000;
 pub const INBOX_MAX: usize = 500;
 /// Most pages of approvals that are read to fill the inbox.
 pub const INBOX_PAGES_MAX: usize = 20;
-/// Concurrent reads of the policy for one listing of the inbox.
-pub const INBOX_READS_MAX: usize = 8;
+/// Concurrent reads of policies, payloads or names for one listing.
+pub const READS_MAX: usize = 8;
 /// Characters of a call's arguments in the inbox.
 pub const PREVIEW_CHARS: usize = 200;
 /// Arguments of a call that a list shows.
@@ -65,6 +65,8 @@ pub const GIST_ARGUMENTS: usize = 4;
 pub const GIST_ARGUMENTS_COMPARED: usize = 32;
 /// Characters of each name and value in a list.
 pub const GIST_CHARS: usize = 24;
+/// Most subjects whose display names are read in one request.
+pub const NAMES_MAX: usize = 200;
 /// Past calls whose arguments are searched at a time.
 pub const HISTORY_BATCH: usize = 100;
 /// Time after which a search of past calls returns its matches so far, and the position at which to continue.

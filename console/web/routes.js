@@ -19,6 +19,7 @@ export const ROUTES = [
   { name: "activity", label: "Activity", icon: "activity", allowed: s => s.can.activity, load: () => import("./pages/activity.js") },
   { name: "runs", label: "Runs", icon: "route", allowed: s => s.can.runs, load: () => import("./pages/runs.js") },
   { name: "policy", label: "Policy", icon: "scale", allowed: s => s.can.policy, load: () => import("./pages/policy.js") },
+  { name: "people", label: "People", icon: "user", allowed: s => s.can.people, load: () => import("./pages/people.js") },
   { name: "evidence", label: "Evidence", icon: "shield-check", allowed: s => s.can.evidence, load: () => import("./pages/evidence.js") },
   { name: "usage", label: "Usage", icon: "database", allowed: s => s.can.usage, load: () => import("./pages/usage.js") },
   { name: "cluster", label: "Cluster", icon: "server", allowed: s => s.can.cluster, load: () => import("./pages/cluster.js") },

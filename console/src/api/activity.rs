@@ -9,11 +9,14 @@ use serde_json::{Value, json};
 
 use super::error::ApiError;
 use super::extract::{ApiResult, Json, Path};
+use super::lookup;
+use super::payloads::Access;
 use super::search::Search;
 use crate::app::{App, deadline};
 use crate::index::Status;
 use crate::index::limits::{ENTRY_READS, HOUR, LIST_ROWS, TIMELINE_ROWS, TOP_ROWS};
 use crate::index::query::{RunFilter, Scope, TimelinePage};
+use crate::session::Role;
 
 const MODES: [&str; 4] = ["normal", "restricted", "quarantined", "closed"];
 
@@ -45,7 +48,12 @@ async fn call(search: Search, Path(seq): Path<u64>) -> ApiResult<Value> {
     let call = search.run(move |index| index.call(seq)).await?.ok_or_else(missing)?;
     let reads = futures::stream::iter(call.entries.clone()).map(|seq| entry(&search, &call.tenant, seq));
     let entries: Vec<Option<Value>> = reads.buffered(ENTRY_READS).try_collect().await?;
-    Ok(Json(json!({"call": call.to_json(), "entries": entries.into_iter().flatten().collect::<Vec<_>>()})))
+    let entries: Vec<_> = entries.into_iter().flatten().collect();
+    let own_vote = match search.person.role == Role::Approver && !call.votes.is_empty() {
+        true => call.vote_of(&lookup::own_subjects(&search.person, &call.tenant).await?),
+        false => None,
+    };
+    Ok(Json(json!({"call": call.to_json(), "entries": entries, "access": own_vote.map(Access::of_vote)})))
 }
 
 /// An entry, read with the person's own credential; `None` if the node has not applied it yet.

@@ -1,6 +1,6 @@
-//! The limits of a run's budgets. They are in the active bundles, which only tenant admins and auditors may read.
+//! The active bundles, and the limits of a run's budgets in them. Only tenant admins and auditors may read bundles.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use assent_bundles::history;
@@ -28,10 +28,8 @@ pub async fn limits(
     if !matches!(person.role, Role::TenantAdmin | Role::Auditor) {
         return Ok(Vec::new());
     }
-    let request = v1::ListRequest { tenant: tenant.to_owned(), limit: LIST_PAGE, ..Default::default() };
     let mut limits = BTreeMap::new();
-    for active in person.client.active_bundles(request, deadline()).await?.bundles {
-        let Ok(hash) = active.bundle_hash.as_ref().try_into().map(Hash) else { continue };
+    for hash in active_hashes(&person.client, tenant).await? {
         let applies = |budget: &&Budget| {
             budget.scope == Scope::Run && matches!(budget.period, Period::Run | Period::Ever) && budget.charges(subject)
         };
@@ -41,6 +39,28 @@ pub async fn limits(
         }
     }
     Ok(limits.into_iter().filter_map(|(name, limit)| Some(json!({"name": name, "limit": limit?}))).collect())
+}
+
+/// The hashes and sources of all active bundles; `None` if the person cannot read one of them now.
+pub async fn active_sources(
+    person: &Person,
+    histories: &Histories,
+    tenant: &str,
+) -> Result<Option<Vec<(Hash, Vec<u8>)>>, ClientError> {
+    if !matches!(person.role, Role::TenantAdmin | Role::Auditor) {
+        return Ok(None);
+    }
+    let mut sources = Vec::new();
+    for hash in active_hashes(&person.client, tenant).await? {
+        sources.push(source(&person.client, histories, tenant, hash).await?.map(|source| (hash, source)));
+    }
+    Ok(sources.into_iter().collect())
+}
+
+async fn active_hashes(client: &Client, tenant: &str) -> Result<BTreeSet<Hash>, ClientError> {
+    let request = v1::ListRequest { tenant: tenant.to_owned(), limit: LIST_PAGE, ..Default::default() };
+    let active = client.active_bundles(request, deadline()).await?.bundles;
+    Ok(active.iter().filter_map(|active| active.bundle_hash.as_ref().try_into().map(Hash).ok()).collect())
 }
 
 async fn budgets(

@@ -4,6 +4,9 @@ use assent_sdk::{Client, v1};
 
 use super::error::ApiError;
 use crate::app::deadline;
+use crate::session::Person;
+
+const PEOPLE_FROM_KERNEL: u32 = 13;
 
 /// A page of one record that starts at `name`. Lists begin after a name, so this uses the text that sorts just before it.
 fn page_at(tenant: &str, name: &str) -> v1::ListRequest {
@@ -25,4 +28,23 @@ pub async fn approval(client: &Client, tenant: &str, id: &str) -> Result<v1::App
 /// A run, unless the ledger no longer keeps its state.
 pub async fn run(client: &Client, tenant: &str, id: &str) -> Result<Option<v1::RunInfo>, ApiError> {
     Ok(client.runs(page_at(tenant, id), deadline()).await?.runs.into_iter().find(|run| run.run_id == id))
+}
+
+/// Whether the kernel version in force links subjects to people, and tells a caller whether it can vote.
+pub async fn knows_people(client: &Client) -> Result<bool, ApiError> {
+    Ok(client.cluster_info(deadline()).await?.kernel_version >= PEOPLE_FROM_KERNEL)
+}
+
+/// A subject's record, from that version on.
+pub async fn person(client: &Client, tenant: &str, subject: &str) -> Result<Option<v1::PersonInfo>, ApiError> {
+    let request =
+        v1::ListRequest { tenant: tenant.to_owned(), subject: subject.to_owned(), limit: 1, ..Default::default() };
+    Ok(client.people(request, deadline()).await?.people.into_iter().find(|person| person.subject == subject))
+}
+
+/// The subjects under which a voter may have voted: the credential's own, and those linked to it.
+pub async fn own_subjects(voter: &Person, tenant: &str) -> Result<Vec<String>, ApiError> {
+    let Some(subject) = voter.subject.clone() else { return Ok(Vec::new()) };
+    let known = if knows_people(&voter.client).await? { person(&voter.client, tenant, &subject).await? } else { None };
+    Ok(known.into_iter().flat_map(|person| person.linked).chain([subject]).collect())
 }

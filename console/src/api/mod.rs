@@ -15,6 +15,7 @@ mod lookup;
 mod notifications;
 mod passkeys;
 mod payloads;
+mod people;
 mod policy;
 mod runs;
 mod search;
@@ -45,6 +46,7 @@ pub fn routes(app: &App) -> Router<App> {
         .merge(notifications::routes())
         .merge(payloads::routes())
         .merge(runs::routes().layer(Extension(histories.clone())))
+        .merge(people::routes().layer(Extension(histories.clone())))
         .merge(kill_switches::routes())
         .merge(usage::routes())
         .merge(cluster::routes())

@@ -144,6 +144,7 @@ fn abilities(person: &Person) -> Value {
         "kill_switch": person.has_role(&[TenantAdmin, Operator]),
         "activate": person.has_role(&[TenantAdmin, Operator]),
         "usage": matches!(person.role, TenantAdmin | Auditor | Monitor | Operator),
+        "people": super::people::READERS.contains(&person.role), "disable": person.has_role(&[TenantAdmin, Operator]),
         "payloads": reads_payloads, "export": reads_payloads,
     })
 }

@@ -88,6 +88,11 @@ impl Credential {
     pub async fn identify(ledger: &Client, token: Token, deadline: Deadline) -> Result<Credential, ClientError> {
         let v1::WhoamiResponse { tenant, name, role, subject, .. } =
             ledger.with_token(&token.0, None)?.whoami_stale(deadline).await?;
+        if role == "reviewer" {
+            let message =
+                "this credential is an automated reviewer's, and the console is for people; sign in with your own";
+            return Err(ClientError::Refused { code: "FORBIDDEN".to_owned(), message: message.to_owned() });
+        }
         let known: Result<Role, Error> = Role::deserialize(role.as_str().into_deserializer());
         let role = known.map_err(|_| ClientError::Protocol(format!("unknown role {role:?}; upgrade the console")))?;
         let (tenant, subject) = ((tenant != SYSTEM_TENANT).then_some(tenant), (!subject.is_empty()).then_some(subject));

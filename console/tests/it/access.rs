@@ -83,6 +83,7 @@ impl Objects {
         match route {
             "/api/session" => json!({"token": self.token}),
             "/api/approvals/{id}/vote" => json!({"action": "ask", "reason": "why?"}),
+            "/api/people" => json!({"subject": "leaver", "disabled": true}),
             "/api/signers" => json!({"action": "confirm", "hash": "0".repeat(64)}),
             "/api/signers/request" => json!({"credential": "00", "public_key": "00"}),
             "/api/kill-switches" => json!({"target": "tool", "name": "unused", "engaged": true}),

@@ -97,8 +97,10 @@ async fn a_vote_counts_only_for_the_call_that_was_shown_in_full() {
     let id = world.waiting("r", "pay", r#"{"amount":7}"#).await;
     let denied = vote(&ada, &id, json!({"action": "deny", "reason": "private", "tell_agent": "ask finance"})).await;
     assert_eq!(denied.json["status"], "denied");
-    assert_eq!(show(&ada, &id).await["arguments"]["state"], "closed");
-    assert_eq!(show(&admin, &id).await["arguments"]["text"], r#"{"amount":7}"#);
+    assert_eq!(show(&bea, &id).await["arguments"]["state"], "closed");
+    for reader in [&ada, &admin] {
+        assert_eq!(show(reader, &id).await["arguments"]["text"], r#"{"amount":7}"#);
+    }
     assert!(world.call("r", "pay", r#"{"amount":7}"#).await.detail.contains("ask finance"));
 }
 
@@ -259,8 +261,48 @@ async fn the_history_is_searched_by_approver_and_by_either_version_of_the_argume
             "{wanted}"
         );
     }
+    let (admin, [tenant, subject, display_name, other]) =
+        (world.client("admin"), ["acme", "bea", "Beatriz Núñez", "olga"].map(str::to_owned));
+    let link = v1::LinkSubjectsRequest { tenant: tenant.clone(), subject, other: other.clone(), ..Default::default() };
+    admin.link_subjects(link, deadline()).await.unwrap();
+    let name = v1::NamePersonRequest { tenant, subject: other, display_name, ..Default::default() };
+    admin.name_person(name, deadline()).await.unwrap();
+    for approver in ["NÚÑEZ", "olga"] {
+        assert_eq!(column(&ada.post(path, json!({"approver": approver})).await.json["calls"], "/votes/0/by"), ["bea"]);
+    }
     let first = ada.post(&format!("{path}&limit=1"), json!({"mine": true})).await.json;
     let second = ada.post(&format!("{path}&limit=1&before={}", first["next"]), json!({"mine": true})).await.json;
     assert_eq!([&first, &second].map(|page| column(&page["calls"], "/votes/0/action")), [["approve"], ["modify"]]);
-    assert_eq!(ada.post(path, json!({"text": "3333"})).await.status, 403);
+    // An approver reads and finds only the calls that they voted on.
+    for (text, amounts) in [("", vec!["-", "3333", "4444"]), ("1111", vec!["4444"]), ("2222", vec![])] {
+        assert_eq!(column(&ada.post(path, json!({"text": text})).await.json["calls"], "/gist/0/value"), amounts);
+    }
+    assert_eq!(world.sign_in("operator").await.post(path, json!({"text": "3333"})).await.status, 403);
+}
+
+#[tokio::test]
+async fn a_ledger_at_kernel_version_12_still_has_an_inbox_and_a_people_page() {
+    let mut world = World::at_kernel_version(Some(12)).await;
+    world.start_console(&[]).await;
+    let (ada, id) = (world.sign_in("approver").await, world.waiting("r", "wire", r#"{"amount":7}"#).await);
+    let turn = async || ada.get("/api/approvals").await.json["approvals"][0]["turn"].clone();
+    assert_eq!(turn().await, "mine");
+    assert_eq!(show(&world.sign_in("owner").await, &id).await["may_vote"], false);
+    assert_eq!(vote(&ada, &id, json!({"action": "approve"})).await.json["counted"], true);
+    assert_eq!(json!([turn().await, show(&ada, &id).await["may_approve"]]), json!(["voted", false]));
+
+    let rule = "rules:\n  - {id: drops, match: {tool: drop}, decision: escalate, approval: {role: dba}}";
+    let source = include_str!("bundle.yaml").replace("rules:", rule);
+    world.activate(&source.replace("principals:", "principals:\n  - {subject: dora, roles: [dba]}")).await;
+    let drop = world.waiting("r", "drop", r#"{"table":"salaries"}"#).await;
+    let (inbox, shown) = (ada.get("/api/approvals").await, show(&ada, &drop).await);
+    assert_eq!(column(&inbox.json["approvals"], "/turn"), ["others", "voted"]);
+    assert_eq!(shown["arguments"]["state"], "forbidden");
+    assert!(!inbox.text.contains("salaries") && !shown.to_string().contains("salaries"));
+
+    let admin = world.sign_in("admin").await;
+    assert_eq!(admin.post("/api/people", json!({"subject": "bea", "disabled": true})).await.status, 200);
+    let listing = admin.get("/api/people").await.json;
+    assert_eq!(listing["knows_people"], false);
+    assert_eq!(column(&listing["people"], "/disabled_by"), ["", "", "", "", "", "bea"]);
 }

@@ -67,11 +67,22 @@ impl World {
     }
 
     pub async fn without_console() -> World {
+        World::at_kernel_version(None).await
+    }
+
+    /// A ledger without a console; `None` is the newest version.
+    pub async fn at_kernel_version(kernel_version: Option<u32>) -> World {
         let dir = tempfile::tempdir().unwrap();
         let beside = |name| Path::new(PROGRAM).with_file_name(name);
         let binaries =
             Binaries { assentd: beside("assentd"), assent: beside("assent"), assent_verify: beside("assent-verify") };
-        let spec = ClusterSpec { nodes: 1, seal_seconds: 1, patience: PATIENCE, ..ClusterSpec::new(dir.path()) };
+        let spec = ClusterSpec {
+            nodes: 1,
+            seal_seconds: 1,
+            patience: PATIENCE,
+            kernel_version,
+            ..ClusterSpec::new(dir.path())
+        };
         let world =
             World { console: None, url: String::new(), cluster: Cluster::create(spec, binaries).await.unwrap(), dir };
         world.populate().await;

@@ -18,9 +18,10 @@ import { Text } from "./text.js";
 import { Time } from "./time.js";
 
 /** @typedef {import("../lib/session.js").Session} Session */
+/** @typedef {import("../lib/types.js").Access | null} Access */
 /** @typedef {{ role: string, commitment: string, length: number }} PayloadRef */
 /** @typedef {{ seq: number, time: string, type: string, actor: string, body: unknown, payloads: PayloadRef[] }} Entry */
-/** @typedef {{ call: import("../lib/types.js").Call, entries: Entry[] }} Detail */
+/** @typedef {{ call: import("../lib/types.js").Call, entries: Entry[], access: Access }} Detail */
 
 /** @type {Record<string, string | undefined>} */
 const ENTRY_NAMES = {
@@ -53,6 +54,9 @@ const PAYLOAD_NAMES = new Map([
   ["output_redacted", "Redacted result"],
 ]);
 
+/** The payloads of a call that an approver who voted on it reads. */
+const VOTERS_READ = ["input", "modified", "justification", "question", "answer", "conditions", "refusal"];
+
 /** @param {{ text: string }} props */
 function PayloadText({ text }) {
   return html`<div class="boxed"><${Arguments} view=${useArguments(text)} /></div>`;
@@ -60,9 +64,10 @@ function PayloadText({ text }) {
 
 /**
  * The ledger records each read, so only the arguments are read without a click.
- * @param {{ seq: number, payload: PayloadRef, session: Session }} props
+ * @param {{ seq: number, payload: PayloadRef, access: Access, session: Session }} props
  */
-function PayloadSection({ seq, payload, session }) {
+function PayloadSection({ seq, payload, access, session }) {
+  const reads = session.can.payloads || (access && VOTERS_READ.includes(payload.role));
   const [shown, setShown] = useState(payload.role === "input");
   const name = PAYLOAD_NAMES.get(payload.role) ?? "";
   const toggle = html`<${Button}
@@ -78,11 +83,11 @@ function PayloadSection({ seq, payload, session }) {
   return html`<section class="stack tight">
     <div class="row spread">
       <h3>${name} <span class="muted small plain">${bytes(payload.length)}</span></h3>
-      ${session.can.payloads && toggle}
+      ${reads && toggle}
     </div>
     ${
-      session.can.payloads
-        ? shown && html`<${Payload} seq=${seq} commitment=${payload.commitment}>${content}<//>`
+      reads
+        ? shown && html`<${Payload} seq=${seq} commitment=${payload.commitment} access=${access}>${content}<//>`
         : html`<${Withheld} payload=${{ state: "forbidden" }} />`
     }
   </section>`;
@@ -105,7 +110,7 @@ function EntryRow({ entry, session }) {
 }
 
 /** @param {{ detail: Detail, session: Session }} props */
-function Body({ detail: { call, entries }, session }) {
+function Body({ detail: { call, entries, access }, session }) {
   /** @param {string[]} names */
   const list = names => names.map(name => html`<div><${Text} value=${name} mono /></div>`);
   const more = call.rules_total - call.rules.length;
@@ -117,7 +122,7 @@ function Body({ detail: { call, entries }, session }) {
       const isVote = entries.some(entry => entry.seq === seq && entry.type === "dare.hitl.decision");
       return (
         isVote ||
-        !["input", "end_user", "modified"].includes(role) ||
+        !["input", "end_user", "modified", ...(access ? ["conditions"] : [])].includes(role) ||
         at === all.findIndex(other => other.payload.role === role)
       );
     });
@@ -144,7 +149,7 @@ function Body({ detail: { call, entries }, session }) {
         call.duration_ms !== null && ["Duration", duration(call.duration_ms)],
       ]}
     />
-    ${payloads.map(props => html`<${PayloadSection} key=${props.payload.commitment} session=${session} ...${props} />`)}
+    ${payloads.map(props => html`<${PayloadSection} key=${props.payload.commitment} access=${access} session=${session} ...${props} />`)}
     <section class="stack tight">
       <h3>Ledger entries</h3>
       <div class="boxed">

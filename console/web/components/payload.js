@@ -22,11 +22,14 @@ export function Withheld({ payload }) {
 }
 
 /**
- * @param {{ seq: number, commitment: string, children: (text: string) => import("../lib/preact.js").Children }} props
+ * @param {{
+ *   seq: number, commitment: string, access?: import("../lib/types.js").Access | null,
+ *   children: (text: string) => import("../lib/preact.js").Children
+ * }} props
  */
-export function Payload({ seq, commitment, children }) {
+export function Payload({ seq, commitment, access, children }) {
   /** @type {import("../lib/data.js").Resource<PayloadText>} */
-  const payload = useData(`/api/payloads/${seq}/${commitment}`, {}, useErasure());
+  const payload = useData(`/api/payloads/${seq}/${commitment}`, { ...access }, useErasure());
   // Unlike other data, text that could not be read again is dropped: it may have been erased.
   const resource = payload.error ? { ...payload, data: undefined } : payload;
   /** @param {PayloadText} data */

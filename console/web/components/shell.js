@@ -18,6 +18,7 @@ import { Icon } from "./icon.js";
 import { EngagedSwitches } from "./kill-switch.js";
 import { Page, Tabs } from "./layout.js";
 import { Outlet } from "./outlet.js";
+import { NameReader } from "./person.js";
 import { Empty } from "./states.js";
 import { Text } from "./text.js";
 import { toast } from "./toast.js";
@@ -156,6 +157,7 @@ export function Shell({ session }) {
         <${Account} session=${session} />
       </div>
     </header>
+    <${NameReader} key=${tenant} />
     <main id="main"><${EngagedSwitches} key=${currentTenant()} session=${session} />${content()}</main>
   </div>`;
 }

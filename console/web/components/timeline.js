@@ -5,6 +5,7 @@ import { html } from "../lib/preact.js";
 import { href } from "../lib/router.js";
 import { CallRemark, MODES, OUTCOMES, Status, Taint, isUntrusted } from "./call.js";
 import { Icon } from "./icon.js";
+import { Person } from "./person.js";
 import { Text } from "./text.js";
 import { Time } from "./time.js";
 
@@ -96,14 +97,16 @@ const ROWS = {
     icon: "droplet",
     title: html`<span>Taint came in${via && html` through ${name(via)}`}</span>${taints(labels)}`,
   }),
-  vote: ({ approver, action, counted, votes, required, tool, approval }) => ({
+  vote: ({ approver, automated, action, counted, votes, required, tool, approval }) => ({
     tone: counted ? VOTES[action]?.tone : "neutral",
-    icon: "user",
+    icon: automated ? "zap" : "user",
     title: html`<span
-      ><${Text} value=${approver} />
+      ><${Person} subject=${approver} automated=${automated} />
       ${VOTES[action]?.verb ?? action}${tool && html`${action === "request_more_info" ? " on " : " "}${name(tool)}`}</span
     >`,
-    detail: counted ? VOTES[action]?.tone === "ok" && `${votes} of ${required} approvals` : "The vote did not count",
+    detail: counted
+      ? VOTES[action]?.tone === "ok" && !automated && `${votes} of ${required} approvals`
+      : "The vote did not count",
     link: approval,
   }),
   approval: ({ status, approval }) => ({

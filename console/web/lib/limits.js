@@ -37,3 +37,7 @@ export const BULK_MAX = 50;
 /** Rows of a CSV file, and of each page that is read for it. */
 export const EXPORT_ROWS_MAX = 10_000;
 export const EXPORT_PAGE_ROWS = 200;
+/** Subjects on screen whose display names are read. */
+export const NAMES_MAX = 200;
+/** Rows of each table of the People page. */
+export const PEOPLE_ROWS = 200;

@@ -69,6 +69,10 @@
 
 /** @typedef {{ state: string, text: string | null, bytes: number | null }} PayloadText */
 
+/** @typedef {{ approval: string | null, vote: number | null }} Access an approver's right to one call's payloads */
+
+/** @typedef {{ kind: "words" | "value" | "cut" | "missing", text: string }} SummaryPart */
+
 /**
  * @typedef {object} Approval
  * @property {string} id
@@ -81,8 +85,11 @@
  * @property {string} environment
  * @property {string} tool
  * @property {string[]} roles
- * @property {number} required
+ * @property {number} required the number of people that must agree; it can be 0
  * @property {string[]} agreed
+ * @property {string[]} reviewers the automated reviewers that must agree too
+ * @property {string[]} reviewed_by
+ * @property {SummaryPart[] | null} summary
  * @property {boolean} signatures_required
  * @property {string[]} conditions
  * @property {string[]} fields the arguments that may be changed; empty for all
@@ -100,6 +107,7 @@
  * @property {string} by
  * @property {string} action
  * @property {boolean} counted
+ * @property {boolean} automated
  * @property {string} status the request's status after the vote
  * @property {{ seq: number, commitment: string } | null} justification
  */
@@ -108,6 +116,7 @@
  * @typedef {object} ApprovalContext
  * @property {string} now the console's clock
  * @property {PayloadText} arguments
+ * @property {Access | null} access
  * @property {boolean} arguments_modified whether `arguments` are an approver's version
  * @property {{ seq: number, commitment: string } | null} original
  * @property {{ seq: number, commitment: string } | null} modified
@@ -132,8 +141,9 @@
  * @property {boolean} may_approve
  * @property {boolean} may_withdraw
  * @property {string | null} why_not
- * @property {{ fact: string, key: string | null, seq: number }[]} facts what the decision relied on
+ * @property {{ fact: string, key: string | null, seq: number, value: string | null }[]} facts what the decision relied on
  * @property {string[]} reasons of budgets and Rego
+ * @property {string[]} budgets what is left of each
  */
 
 /** @typedef {Approval & ApprovalContext} ApprovalDetail */

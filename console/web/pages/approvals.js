@@ -24,7 +24,19 @@ import { Filters, InboxHead, ShortcutsButton, useSelection } from "./approvals/t
 
 /** @typedef {import("./approvals/queue.js").Listed} Listed */
 
-const EXPORTED = ["id", "tool", "subject", "run_id", "environment", "roles", "required", "agreed", "expires"];
+const EXPORTED = [
+  "id",
+  "tool",
+  "subject",
+  "run_id",
+  "environment",
+  "roles",
+  "required",
+  "agreed",
+  "expires",
+  "reviewers",
+  "reviewed_by",
+];
 
 function NotifyButton() {
   useStore(notifications);

@@ -1,17 +1,18 @@
 //! One request, with everything that an approver needs to answer it.
 
+use assent_bundles::summary::{self, Part};
 use assent_calls::{PayloadRef, Vote};
 use assent_sdk::v1;
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::history::{History, Redecision, payload};
-use super::policy::{self, REVIEWERS};
-use super::request::{PENDING, Summary, binding, present, status};
+use super::policy::{self, READERS};
+use super::request::{Overview, PENDING, binding, present, status};
 use crate::api::error::ApiError;
 use crate::api::extract::{ApiResult, Json, Path, Query, TenantQuery};
 use crate::api::lookup;
-use crate::api::payloads::{self, Availability, Payload};
+use crate::api::payloads::{self, Access, Availability, Payload};
 use crate::api::runs::Run;
 use crate::index::{Outcome, code_name};
 use crate::session::{Person, Role};
@@ -23,11 +24,15 @@ pub const VOTERS: [Role; 2] = [Role::Approver, Role::TenantAdmin];
 #[allow(clippy::struct_excessive_bools, reason = "the fields of a JSON response")]
 pub struct Detail {
     #[serde(flatten)]
-    summary: Summary,
+    overview: Overview,
     now: String,
     arguments: Payload,
     /// Whether `arguments` are an approver's version.
     arguments_modified: bool,
+    /// The tool's summary of `arguments`, unless another version of them counts.
+    summary: Option<Vec<Part>>,
+    /// How an approver reads the payloads that the other fields refer to.
+    access: Option<Access>,
     /// Where to read the agent's arguments, and the latest change to them.
     original: Option<Value>,
     modified: Option<Value>,
@@ -42,6 +47,7 @@ pub struct Detail {
     /// What the decision relied on, and the reasons of budgets and Rego.
     facts: Vec<Value>,
     reasons: Vec<String>,
+    budgets: Vec<String>,
     seq: Option<u64>,
     requested: Option<String>,
     rules: Vec<Value>,
@@ -71,12 +77,16 @@ pub async fn show(person: Person, Path(id): Path<String>, Query(query): Query<Te
     )?;
     let (outcome, opened) = (history.outcome(&info), history.opened.as_ref());
     let original = opened.and_then(|call| call.requested_arguments());
-    let arguments = if policy::is_outsider(&person, &info, &policy) {
-        policy::withhold(&mut info);
-        Payload::absent(Availability::Forbidden)
-    } else {
-        arguments(&person, &tenant, &info, original).await?
-    };
+    let knows_people = lookup::knows_people(&person.client).await?;
+    match &voter {
+        Some(voter) if !knows_people => policy::derive_part(&person, voter, &mut info, &policy),
+        Some(voter) if voter.role != person.role => {
+            policy::copy_part(lookup::approval(&voter.client, &tenant, &id).await?, &mut info);
+        }
+        _ => {}
+    }
+    let access = if knows_people { access(&person, &tenant, &info, &history.votes).await? } else { None };
+    let arguments = arguments(&person, &tenant, &info, original, access.clone()).await?;
     let changed = history.votes.iter().rev().filter(|vote| vote.counted).find_map(|vote| payload(vote, "modified"));
     let modified = changed.or_else(|| opened?.payload("modified"));
     let obstacle = match &voter {
@@ -85,14 +95,17 @@ pub async fn show(person: Person, Path(id): Path<String>, Query(query): Query<Te
     };
     let may_withdraw = obstacle.is_none() && !info.start_by.is_empty();
     let no_vote = if status(&info) == PENDING { obstacle } else { Some("This request has ended.".to_owned()) };
-    let has_agreed = voter.and_then(|voter| voter.subject).is_some_and(|subject| info.agreed.contains(&subject));
-    let no_approval = why_no_approval(&arguments, outcome, has_agreed);
+    let no_approval = why_no_approval(&arguments, outcome, info.caller_agreed);
     let reason = |id: &String| policy.reasons.iter().find(|reason| reason.name == *id).map(|reason| &reason.value);
     let rules = opened.iter().flat_map(|call| policy::waiting_rules(&call.decision, history.has_baseline, &policy));
+    let votes = history.votes.iter().map(|it| vote(it, &history)).collect();
     let tool: Value = serde_json::from_str(&policy.tool).unwrap_or_default();
+    let current = arguments.text.as_ref().filter(|_| modified.is_none() || !info.inputs.is_empty());
     Ok(Json(Detail {
         now: assent_time::now().to_string(),
+        summary: current.and_then(|text| summary::of(&tool, text.as_bytes())),
         arguments,
+        access,
         arguments_modified: modified.is_some() && !info.inputs.is_empty(),
         original: original.map(reference),
         modified: modified.map(reference),
@@ -103,8 +116,9 @@ pub async fn show(person: Person, Path(id): Path<String>, Query(query): Query<Te
         question: present(info.question.clone()),
         answer: present(info.answer.clone()),
         binding: binding(&info),
-        facts: info.facts.iter().map(|read| json!({"fact": read.fact, "key": read.key, "seq": read.seq})).collect(),
+        facts: info.facts.iter().map(fact).collect(),
         reasons: info.reasons.clone(),
+        budgets: info.budgets.clone(),
         rules: rules.map(|id| json!({"id": id, "description": reason(id)})).collect(),
         codes: opened.map(|call| code_names(&call.decision.codes)).unwrap_or_default(),
         seq: opened.map(|call| call.seq),
@@ -114,12 +128,12 @@ pub async fn show(person: Person, Path(id): Path<String>, Query(query): Query<Te
         tool_category: tool.get("category").cloned(),
         tool_risk_tier: tool.get("risk_tier").cloned(),
         run: run.map(|run| Run::new(tenant.clone(), run)),
-        votes: history.votes.iter().map(vote).collect(),
+        votes,
         may_vote: no_vote.is_none(),
         may_approve: no_vote.is_none() && no_approval.is_none(),
         may_withdraw,
         why_not: no_vote.or(no_approval.map(str::to_owned)),
-        summary: Summary::new(&tenant, info),
+        overview: Overview::new(&tenant, info),
     }))
 }
 
@@ -144,27 +158,54 @@ fn reference(payload: &PayloadRef) -> Value {
     json!({"seq": payload.seq, "commitment": payload.commitment.to_string()})
 }
 
-fn vote(vote: &Vote) -> Value {
+fn fact(read: &v1::FactReference) -> Value {
+    json!({"fact": read.fact, "key": read.key, "seq": read.seq, "value": present(read.value.clone())})
+}
+
+fn vote(vote: &Vote, history: &History) -> Value {
     json!({
         "seq": vote.seq, "time": vote.time.to_string(), "by": vote.approver, "action": vote.action, "counted": vote.counted,
         "status": vote.status, "codes": code_names(&vote.codes), "modified": payload(vote, "modified").map(reference),
+        "automated": history.call.as_ref().is_some_and(|call| call.is_automated(vote)),
         "justification": payload(vote, "justification").or_else(|| payload(vote, "question")).map(reference),
     })
 }
 
-/// The arguments that would run. Once the ledger no longer lists them, those that the agent sent, for a person who reads payloads.
+/// An approver's right to the call's payloads: a vote of their own, or else the request while the ledger lists its arguments.
+async fn access(
+    person: &Person,
+    tenant: &str,
+    info: &v1::ApprovalInfo,
+    votes: &[Vote],
+) -> Result<Option<Access>, ApiError> {
+    if person.role != Role::Approver {
+        return Ok(None);
+    }
+    let own = if votes.is_empty() { Vec::new() } else { lookup::own_subjects(person, tenant).await? };
+    let vote = votes.iter().find(|vote| vote.counted && own.contains(&vote.approver));
+    let waiting = || (!info.inputs.is_empty()).then(|| Access { approval: Some(info.approval_id.clone()), vote: None });
+    Ok(vote.map(|vote| Access::of_vote(vote.seq)).or_else(waiting))
+}
+
+/// The arguments that would run. Once the ledger no longer lists them, those that the agent sent, for a person who may read them.
 async fn arguments(
     person: &Person,
     tenant: &str,
     info: &v1::ApprovalInfo,
     input: Option<&PayloadRef>,
+    access: Option<Access>,
 ) -> Result<Payload, ApiError> {
+    let may_read = person.role != Role::Approver || access.is_some();
     match input {
         _ if !info.inputs.is_empty() => Ok(Payload::of(&info.inputs)),
-        _ if !REVIEWERS.contains(&person.role) => Ok(Payload::absent(Availability::Forbidden)),
+        _ if !READERS.contains(&person.role) => Ok(Payload::absent(Availability::Forbidden)),
+        // The ledger withholds the arguments from an approver who lacks the request's role.
+        _ if info.status == PENDING && person.role == Role::Approver && info.caller_roles.is_empty() => {
+            Ok(Payload::absent(Availability::Forbidden))
+        }
         _ if info.status == PENDING => Ok(Payload::absent(Availability::Erased)),
-        Some(input) if person.role != Role::Approver => {
-            payloads::read(person, tenant.to_owned(), input.seq, input.commitment).await
+        Some(input) if may_read => {
+            payloads::read(person, tenant.to_owned(), (input.seq, input.commitment), access.unwrap_or_default()).await
         }
         _ => Ok(Payload::absent(Availability::Closed)),
     }

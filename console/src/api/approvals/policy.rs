@@ -6,17 +6,19 @@ use assent_sdk::v1::{ApprovalInfo, ApprovalPolicyRequest, ApprovalPolicyResponse
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-use super::request::PENDING;
+use super::request::{PENDING, people_needed};
 use crate::api::error::ApiError;
 use crate::app::deadline;
 use crate::session::{Person, Role};
 
+/// The role that a request needs if it names none. Every approver's credential has it.
+const DEFAULT_ROLE: &str = "approver";
 /// The roles that read the arguments of a waiting call.
-pub const REVIEWERS: [Role; 3] = [Role::Approver, Role::TenantAdmin, Role::Auditor];
+pub const READERS: [Role; 3] = [Role::Approver, Role::TenantAdmin, Role::Auditor];
 
 /// The part of the policy that the person may read for a request.
 pub async fn read(person: &Person, tenant: &str, id: &str) -> Result<ApprovalPolicyResponse, ApiError> {
-    if !REVIEWERS.contains(&person.role) {
+    if !READERS.contains(&person.role) {
         return Ok(ApprovalPolicyResponse::default());
     }
     let request = ApprovalPolicyRequest { tenant: tenant.to_owned(), approval_id: id.to_owned() };
@@ -54,35 +56,46 @@ fn property(input: &Value) -> Value {
 
 /// Why the ledger would not count this person's vote. It only spares a futile vote: the kernel decides.
 pub fn obstacle(voter: &Person, info: &ApprovalInfo, policy: &ApprovalPolicyResponse) -> Option<String> {
-    let Some(subject) = &voter.subject else {
-        return Some(
-            "Your credential is shared, so it identifies no voter. Ask an admin for a personal one.".to_owned(),
-        );
-    };
-    if *subject == info.subject || info.on_behalf_of.contains(subject) || policy.owners.contains(subject) {
-        return Some(
-            "This call is made for you or by an agent that you own, so another approver must answer.".to_owned(),
-        );
+    if !info.caller_roles.is_empty() {
+        return None;
     }
-    let roles = wanted_roles(info).join(" or ");
-    (!has_role(voter, info, policy))
-        .then(|| format!("This request needs the role {roles}, which the policy does not give you."))
+    Some(match &voter.subject {
+        None => "Your credential is shared, so it identifies no voter. Ask an admin for a personal one.".to_owned(),
+        Some(subject) if is_involved(subject, info, policy) => {
+            "This call is made for you or by an agent that you own, so another approver must answer.".to_owned()
+        }
+        Some(_) => {
+            format!("This request needs the role {}, which the policy does not give you.", roles(info).join(" or "))
+        }
+    })
 }
 
-fn wanted_roles(info: &ApprovalInfo) -> Vec<&str> {
-    if info.roles.is_empty() { vec!["approver"] } else { info.roles.iter().map(String::as_str).collect() }
+fn is_involved(subject: &String, info: &ApprovalInfo, policy: &ApprovalPolicyResponse) -> bool {
+    *subject == info.subject || info.on_behalf_of.contains(subject) || policy.owners.contains(subject)
 }
 
-fn has_role(voter: &Person, info: &ApprovalInfo, policy: &ApprovalPolicyResponse) -> bool {
-    let holds = |role: &str| {
-        policy.caller_roles.iter().any(|own| own == role) || (role == "approver" && voter.role == Role::Approver)
+fn roles(info: &ApprovalInfo) -> Vec<&str> {
+    if info.roles.is_empty() { vec![DEFAULT_ROLE] } else { info.roles.iter().map(String::as_str).collect() }
+}
+
+/// Before kernel version 13, a node may not report the voter's part, and gives every approver the payload text. This derives the part from the
+/// policy, and withholds the text as later versions do.
+pub fn derive_part(person: &Person, voter: &Person, info: &mut ApprovalInfo, policy: &ApprovalPolicyResponse) {
+    let holds = |role: &&str| {
+        policy.caller_roles.iter().any(|own| own == role) || (*role == DEFAULT_ROLE && voter.role == Role::Approver)
     };
-    wanted_roles(info).into_iter().any(holds)
+    let held: Vec<_> = roles(info).into_iter().filter(holds).map(str::to_owned).collect();
+    info.caller_agreed = voter.subject.as_ref().is_some_and(|subject| info.agreed.contains(subject));
+    if person.role == Role::Approver && held.is_empty() && !info.caller_agreed {
+        withhold(info);
+    }
+    let may_vote = voter.subject.as_ref().is_some_and(|subject| !is_involved(subject, info, policy));
+    info.caller_roles = if may_vote { held } else { Vec::new() };
 }
 
-/// Whether the person is an approver whom the request does not concern. The ledger gives every approver the arguments; the pages do not.
-pub fn is_outsider(person: &Person, info: &ApprovalInfo, policy: &ApprovalPolicyResponse) -> bool {
-    person.role == Role::Approver && !has_role(person, info, policy)
+/// Takes over the part of a session's voting credential, if another credential has read the request.
+pub fn copy_part(from: ApprovalInfo, to: &mut ApprovalInfo) {
+    (to.caller_roles, to.caller_agreed) = (from.caller_roles, from.caller_agreed);
 }
 
 /// Removes a request's payload text.
@@ -92,7 +105,7 @@ pub fn withhold(info: &mut ApprovalInfo) {
     for text in [&mut info.end_user, &mut info.question, &mut info.answer] {
         text.clear();
     }
-    for texts in [&mut info.conditions, &mut info.reasons] {
+    for texts in [&mut info.conditions, &mut info.reasons, &mut info.budgets] {
         texts.clear();
     }
 }
@@ -109,10 +122,10 @@ pub enum Turn {
 }
 
 impl Turn {
-    pub fn of(voter: &Person, info: &ApprovalInfo, policy: &ApprovalPolicyResponse) -> Turn {
-        if voter.subject.as_ref().is_some_and(|subject| info.agreed.contains(subject)) {
+    pub fn of(info: &ApprovalInfo) -> Turn {
+        if info.caller_agreed {
             Turn::Voted
-        } else if info.status == PENDING && obstacle(voter, info, policy).is_none() {
+        } else if info.status == PENDING && people_needed(info) > 0 && !info.caller_roles.is_empty() {
             Turn::Mine
         } else {
             Turn::Others

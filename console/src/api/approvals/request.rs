@@ -15,7 +15,7 @@ pub const GRANTED: &str = "used";
 
 /// A request for a page, without its arguments.
 #[derive(Serialize)]
-pub struct Summary {
+pub struct Overview {
     id: String,
     tenant: String,
     status: String,
@@ -28,8 +28,12 @@ pub struct Summary {
     environment: String,
     tool: String,
     roles: Vec<String>,
+    /// The number of people that must agree, and those who have.
     required: u32,
     agreed: Vec<String>,
+    /// The automated reviewers that must agree, and those that have.
+    reviewers: Vec<String>,
+    reviewed_by: Vec<String>,
     signatures_required: bool,
     conditions: Vec<String>,
     fields: Vec<String>,
@@ -42,11 +46,12 @@ pub struct Summary {
     preview: Option<String>,
 }
 
-impl Summary {
-    pub fn new(tenant: &str, info: ApprovalInfo) -> Summary {
+impl Overview {
+    pub fn new(tenant: &str, info: ApprovalInfo) -> Overview {
         let text = std::str::from_utf8(&info.inputs).ok().filter(|text| !text.is_empty());
-        Summary {
+        Overview {
             status: status(&info).to_owned(),
+            required: people_needed(&info),
             preview: text.map(|text| text.chars().take(PREVIEW_CHARS).collect()),
             id: info.approval_id,
             tenant: tenant.to_owned(),
@@ -59,8 +64,9 @@ impl Summary {
             environment: info.environment,
             tool: info.tool,
             roles: info.roles,
-            required: info.required,
             agreed: info.agreed,
+            reviewers: info.reviewers,
+            reviewed_by: info.reviewed_by,
             signatures_required: info.signatures_required,
             conditions: info.conditions,
             fields: info.fields,
@@ -83,8 +89,28 @@ pub fn status(info: &ApprovalInfo) -> &str {
     if info.status == PENDING && has_expired { "expired" } else { &info.status }
 }
 
+/// How many people must agree. A request for reviewers alone still waits after their votes if a later signal demands a person.
+pub fn people_needed(info: &ApprovalInfo) -> u32 {
+    let is_reviewed = info.reviewers.iter().all(|reviewer| info.reviewed_by.contains(reviewer));
+    info.required.max((info.status == PENDING && is_reviewed).into())
+}
+
 /// A digest of the call as it was shown. Another approver's `modify` changes the arguments and keeps the request's id.
 pub fn binding(info: &ApprovalInfo) -> String {
     let terms = json!([info.approval_id, info.tool, info.subject, info.on_behalf_of]).to_string();
     sha256(&[terms.as_bytes(), &info.inputs]).to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_request_that_waits_after_all_reviews_needs_a_person() {
+        let reviewers = vec!["check".to_owned()];
+        let asked = ApprovalInfo { status: PENDING.to_owned(), reviewers: reviewers.clone(), ..Default::default() };
+        let reviewed = ApprovalInfo { reviewed_by: reviewers, ..asked.clone() };
+        let granted = ApprovalInfo { status: GRANTED.to_owned(), ..reviewed.clone() };
+        assert_eq!([&asked, &reviewed, &granted].map(people_needed), [0, 1, 0]);
+    }
 }

@@ -154,7 +154,7 @@ fn to_request(id: &str, ballot: Ballot) -> Result<v1::ResolveApprovalRequest, Ap
 fn check_shown(info: &v1::ApprovalInfo, shown: Option<&str>) -> Result<(), ApiError> {
     let refuse = |code, message: &str| Err(ApiError::new(StatusCode::CONFLICT, code, message));
     if info.inputs.is_empty() {
-        return refuse("unreadable", "the arguments were erased, so this call cannot be approved");
+        return refuse("unreadable", "the arguments were erased or need another role, so you cannot approve this call");
     }
     if std::str::from_utf8(&info.inputs).is_err() {
         return refuse("unreadable", "the arguments cannot be shown in full, so this call cannot be approved");
@@ -217,7 +217,7 @@ fn recorded(action: Action, status: Option<&str>, history: &History) -> &'static
         }
         (Action::Deny, _) => "Denied. The call will not run.",
         (Action::Ask, _) => "Your question is recorded. The call keeps waiting; also contact the agent's owner.",
-        (_, Some(PENDING)) => "Your approval is recorded. The call waits for more approvers.",
+        (_, Some(PENDING)) => "Your approval is recorded. The call waits for more votes.",
         (_, Some("denied")) => "The call does not meet the conditions, so it is denied, and refused for ten minutes.",
         _ => APPROVED,
     }

@@ -13,8 +13,10 @@ import { plural, sentence } from "../../lib/format.js";
 import { html, useLayoutEffect, useRef, useState } from "../../lib/preact.js";
 import { unmet } from "./conditions.js";
 import { Circumstances, Question, Traits } from "./context.js";
+import { stillNeeded } from "./ending.js";
 import { Gist } from "./inbox.js";
 import { PolicyChange, useDetail, useReview } from "./review.js";
+import { Summary } from "./summary.js";
 import { VoteDialog, sendVote, useDenial } from "./vote.js";
 
 /** @typedef {import("./queue.js").Listed} Listed */
@@ -105,21 +107,18 @@ function Call({ approval, outdated, late, session, onReady }) {
   const obstacle = review.obstacle || (violates && "The call does not meet another approver's conditions.");
   const binding = included && !obstacle ? approval.binding : null;
   useLayoutEffect(() => onReady(binding), [binding]);
-  const others = approval.required - approval.agreed.length - 1;
+  const others = stillNeeded(approval);
   return html`<${Traits} approval=${approval} />
     <${Circumstances} approval=${approval} session=${session} brief />
     ${review.notices}<${PolicyChange} approval=${approval} />
-    ${approval.arguments.state === "present" && html`<div class="boxed"><${Arguments} view=${review.view} /></div>`}
+    ${approval.arguments.state === "present" && html`<div class="boxed"><${Summary} parts=${approval.summary} /><${Arguments} view=${review.view} /></div>`}
     ${approval.question && html`<${Question} approval=${approval} />`}
     ${
       obstacle
         ? html`<${Notice} tone="warn" title="Left out">${obstacle}<//>`
         : html`<label class="choice">
             <input type="checkbox" checked=${included} onChange=${() => setIncluded(!included)} />
-            <span
-              >Approve this
-              call${others > 0 && html` <span class="muted">· needs ${plural(others, "more approver")}</span>`}</span
-            >
+            <span>Approve this call${others && html` <span class="muted">· needs ${others}</span>`}</span>
           </label>`
     }`;
 }

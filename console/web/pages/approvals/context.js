@@ -5,8 +5,8 @@ import { MODES, Status, Taint, UNLABELLED, isUntrusted, runHref, runPath } from 
 import { Icon } from "../../components/icon.js";
 import { Card, Facts } from "../../components/layout.js";
 import { Payload } from "../../components/payload.js";
+import { Person } from "../../components/person.js";
 import { Loaded } from "../../components/states.js";
-import { Table } from "../../components/table.js";
 import { Text } from "../../components/text.js";
 import { Time } from "../../components/time.js";
 import { Timeline, VOTES } from "../../components/timeline.js";
@@ -34,13 +34,18 @@ function factText({ fact, key, seq }) {
 }
 
 /**
- * A fact, with a link to the call whose result supplied it.
+ * A fact and its value, with a link to the call whose result supplied it.
  * @param {{ reference: Detail["facts"][number], runId: string, linked: boolean }} props
  */
 function Fact({ reference, runId, linked }) {
   const text = html`<${Text} value=${factText(reference)} />`;
-  const { fact, seq } = reference;
-  return html`<div>${linked && fact && seq ? html`<a href=${runHref(runId, { call: seq })}>${text}</a>` : text}</div>`;
+  const { fact, key, seq, value } = reference;
+  const isGone = fact && key !== null && seq > 0 && value === null;
+  return html`<div>
+    ${linked && fact && seq ? html`<a href=${runHref(runId, { call: seq })}>${text}</a>` : text}
+    ${value !== null && html`<div class="fact-value" tabindex="0" role="group" aria-label="Value"><${Text} value=${value} mono /></div>`}
+    ${isGone && html`<div class="muted">The value has since changed, expired or been erased.</div>`}
+  </div>`;
 }
 
 /**
@@ -64,6 +69,8 @@ export function Circumstances({ approval, session, brief }) {
   const runName = html`<${Text} value=${run_id} />`;
   const taint = run?.taint.filter(label => label.source !== "tool-output") ?? [];
   const untrusted = taint.some(label => isUntrusted(label.source));
+  // The agent is named above, and each line here moves the arguments down a phone's screen.
+  const budgets = approval.budgets.map(line => line.replace(` left for ${subject} (`, " left ("));
   const reasons = rules.map(
     ({ id, description }) =>
       html`<div>
@@ -94,6 +101,7 @@ export function Circumstances({ approval, session, brief }) {
           reference => html`<${Fact} reference=${reference} runId=${run_id} linked=${session.index} />`,
         ),
       ],
+      budgets.length > 0 && ["Budgets", lines(budgets)],
       brief && approval.arguments_modified && ["Arguments", "As an approver changed them"],
       brief && approval.conditions.length > 0 && ["Conditions", lines(approval.conditions)],
       run_id &&
@@ -138,45 +146,58 @@ export function Question({ approval: { question, answer } }) {
   <//>`;
 }
 
-/** @param {{ vote: import("../../lib/types.js").Vote, session: Session }} props */
-function VoteRow({ vote: { by, action, counted, time, justification }, session }) {
+/** @param {{ vote: import("../../lib/types.js").Vote, access: Detail["access"], session: Session }} props */
+function VoteRow({ vote: { by, automated, action, counted, time, justification }, access, session }) {
   const look = VOTES[action];
+  const reads = session.can.payloads || access || by === session.subject;
   return html`<li>
     <span class="timeline-marker ${(counted && look?.tone) || "neutral"}"
       ><${Icon} name=${look?.icon ?? "user"}
     /></span>
     <div>
       <div>
-        <strong><${Text} value=${by} /></strong> ${look?.verb ?? action}
+        <strong><${Person} subject=${by} automated=${automated} /></strong> ${look?.verb ?? action}
       </div>
       <div class="muted small"><${Time} value=${time} />${!counted && " · did not count"}</div>
-      ${justification && (session.can.payloads || by === session.subject) && html`<${Payload} ...${justification}>${quote}<//>`}
+      ${justification && reads && html`<${Payload} ...${justification} access=${access}>${quote}<//>`}
     </div>
   </li>`;
 }
 
 /** @param {{ approval: Detail, session: Session }} props */
 export function Votes({ approval, session }) {
-  const { status, agreed, required, roles, conditions, votes } = approval;
-  const progress = status === "pending" && html`<${Badge} icon="user">${agreed.length} of ${required} agreed<//>`;
+  const { status, agreed, required, roles, reviewers, reviewed_by, conditions, votes } = approval;
+  const progress =
+    status === "pending" && required > 0 && html`<${Badge} icon="user">${agreed.length} of ${required} agreed<//>`;
   // A later change, or a revoked credential or key, cancels a vote. Then the votes alone do not show who agrees.
-  const approvers = votes.filter(vote => vote.counted && VOTES[vote.action]?.tone === "ok").map(vote => vote.by);
+  const approvers = votes
+    .filter(vote => vote.counted && !vote.automated && VOTES[vote.action]?.tone === "ok")
+    .map(vote => vote.by);
   const differs = status === "pending" && approvers.toSorted().join() !== agreed.toSorted().join();
   const needs = `${plural(required, "approver")}${roles.length ? ` (${roles.join(", ")})` : ""}`;
+  const reviews = reviewers.map(
+    reviewer =>
+      html`<div>
+        <${Person} subject=${reviewer} automated />
+        ${status === "pending" && html` <span class="muted">${reviewed_by.includes(reviewer) ? "agrees" : "must agree"}</span>`}
+      </div>`,
+  );
+  const people = agreed.map(subject => html`<div><${Person} subject=${subject} /></div>`);
   return html`<${Card} title="Votes" actions=${progress}>
     <div class="stack tight">
       <${Facts}
         items=${[
-          ["Needs", html`<${Text} value=${needs} />`],
+          ["Needs", required ? html`<${Text} value=${needs} />` : "No person"],
+          reviews.length > 0 && ["Reviewer", reviews],
           approval.signatures_required && ["Signatures", "Only signed approvals count"],
-          differs && ["Agreeing now", agreed.length ? lines(agreed) : "No approver"],
+          differs && ["Agreeing now", agreed.length ? people : "No approver"],
           conditions.length > 0 && ["Conditions", lines(conditions)],
         ]}
       />
       ${
         votes.length > 0 &&
         html`<ul class="votes">
-          ${votes.map(vote => html`<${VoteRow} key=${vote.seq} vote=${vote} session=${session} />`)}
+          ${votes.map(vote => html`<${VoteRow} key=${vote.seq} vote=${vote} access=${approval.access} session=${session} />`)}
         </ul>`
       }
     </div>
@@ -201,35 +222,4 @@ export function Earlier({ approval: { run_id, seq } }) {
       : html`<p class="arguments-none muted">This is the run's first call.</p>`,
   ];
   return html`<${Card} title="Earlier in this run" flush><${Loaded} resource=${timeline}>${events}<//><//>`;
-}
-
-/** @typedef {import("../policy/budgets.js").Budget} Budget */
-
-/** @type {import("../../components/table.js").Column<Budget>[]} */
-const BUDGET_COLUMNS = [
-  { title: "Budget", cell: ({ id }) => html`<${Text} value=${id} mono />` },
-  { title: "Counts", secondary: true, cell: ({ measure }) => html`<${Text} value=${measure} mono />` },
-  { title: "Window", secondary: true, cell: ({ window }) => html`<${Text} value=${window} />` },
-  { title: "Left", numeric: true, cell: ({ left, limit }) => `${left} of ${limit}` },
-];
-
-/**
- * What is left of the budgets of the call's agent, run and end user.
- * @param {{ approval: Detail }} props
- */
-export function Budgets({ approval: { environment, subject, run_id, end_user } }) {
-  const body = { environment, subject, run: run_id, key: end_user ?? "" };
-  /** @type {import("../../lib/data.js").Resource<{ budgets: Budget[] }>} */
-  const { data } = useData("/api/policy/budgets", {}, { on: ["calls", "policy", "reset"], body });
-  // The end user is not the key of a budget with another expression, so that figure would be wrong.
-  const rows = data?.budgets.filter(({ left, key_expression }) => left && ["", "end_user"].includes(key_expression));
-  if (!rows?.length) return null;
-  return html`<${Card} title="Budgets" hint="Of this agent, run and end user. Not all apply to this tool" flush>
-    <${Table}
-      label="What is left"
-      rows=${rows}
-      rowKey=${(/** @type {Budget} */ { id }) => id}
-      columns=${BUDGET_COLUMNS}
-    />
-  <//>`;
 }

@@ -1,5 +1,7 @@
 // The status of a request in words, with the true cause if it has ended.
 
+import { plural } from "../../lib/format.js";
+
 /** @typedef {import("../../components/call.js").Look & { text: string }} Standing */
 
 /** @type {Record<string, Standing | undefined>} */
@@ -77,8 +79,24 @@ export function standing({ status, outcome, start_by, result, void_reason, votes
   if (status === "denied" && ["approve", "modify"].includes(counted.at(-1)?.action ?? "")) {
     return { ...plain, text: "The call was approved on conditions that it does not meet. It will not run." };
   }
+  if (status === "denied" && counted.at(-1)?.automated) {
+    return { ...plain, text: "An automated reviewer denied this call. It will not run." };
+  }
   const reason = status === "void" && VOID_REASONS[void_reason ?? ""];
   if (!reason) return plain;
   const effect = { deny: "denied the call", escalate: "opened a new request" }[result?.verdict ?? ""];
   return { ...plain, text: result ? `${reason} The policy then ${effect ?? "allowed the call"}${cause}.` : reason };
+}
+
+/**
+ * Who else must agree after this person, in words; empty if nobody.
+ * @param {import("../../lib/types.js").Approval} approval
+ */
+export function stillNeeded({ required, agreed, reviewers, reviewed_by }) {
+  const [people, automated] = [required - agreed.length - 1, reviewers.length - reviewed_by.length];
+  const parts = [
+    people > 0 && plural(people, "more approver"),
+    automated > 0 && plural(automated, "automated reviewer"),
+  ];
+  return parts.filter(Boolean).join(" and ");
 }

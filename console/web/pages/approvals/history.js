@@ -6,6 +6,7 @@ import { ExportButton, allPages } from "../../components/export.js";
 import { Choice, Pager, SearchField, useFilters } from "../../components/filters.js";
 import { IndexState } from "../../components/index-state.js";
 import { Card, Page, Tabs } from "../../components/layout.js";
+import { Person } from "../../components/person.js";
 import { Empty, Loaded } from "../../components/states.js";
 import { Table } from "../../components/table.js";
 import { Text } from "../../components/text.js";
@@ -21,7 +22,7 @@ import { Gist } from "./inbox.js";
 /**
  * @typedef {object} Past
  * @property {import("../../lib/types.js").Call} call
- * @property {{ by: string, action: string }[]} votes
+ * @property {{ by: string, action: string, automated: boolean, validity: string }[]} votes
  * @property {import("./queue.js").Gist} gist
  * @property {boolean} erased
  */
@@ -33,10 +34,16 @@ const VIEWS = [
   { value: "all", label: "All" },
 ];
 
+/** @type {Record<string, string | undefined>} */
+const VALIDITIES = { void: " (void)", uncertain: " (may be void)" };
+
 /** @param {Past["votes"][number]} vote */
-const voteText = ({ by, action }) => `${by} ${VOTES[action]?.verb ?? action}`;
+const verb = ({ action, validity }) => `${VOTES[action]?.verb ?? action}${VALIDITIES[validity] ?? ""}`;
+/** @param {Past["votes"][number]} vote */
+const voteText = vote => `${vote.by}${vote.automated ? " (automated)" : ""} ${verb(vote)}`;
 /** @param {Past["votes"]} votes */
-const voteLines = votes => votes.map(vote => html`<div><${Text} value=${voteText(vote)} /></div>`);
+const voteLines = votes =>
+  votes.map(vote => html`<div><${Person} subject=${vote.by} automated=${vote.automated} /> ${verb(vote)}</div>`);
 
 /**
  * @param {import("../../lib/address.js").Query} query
@@ -110,7 +117,7 @@ export function History({ session }) {
       } <${Pager} next=${next} />`;
   return html`<${Page}
     title="Approval history"
-    subtitle="Calls that waited for a person: who voted, and whether they ran."
+    subtitle="Calls that waited for approval: who voted, and whether they ran."
     back=${{ href: href("/approvals"), label: "Inbox" }}
     actions=${html`<${ExportButton} name="approval-history" columns=${EXPORTED} rows=${exported} />`}
   >
@@ -118,7 +125,7 @@ export function History({ session }) {
     <div class="row filters" role="search">
       ${session.can.vote && html`<${Tabs} label="Votes" value=${view} options=${VIEWS} onChange=${(/** @type {string} */ view) => setFilters({ view })} />`}
       <${SearchField} label="Search by approver" value=${typed.approver} onChange=${search("approver")} />
-      ${session.can.payloads && html`<${SearchField} label="Search in arguments" value=${typed.text} onChange=${search("text")} />`}
+      ${(session.can.payloads || session.role === "approver") && html`<${SearchField} label="Search in arguments" value=${typed.text} onChange=${search("text")} />`}
       <${Choice}
         name="outcome"
         label="Outcome"

@@ -7,6 +7,7 @@ import { count } from "../../lib/format.js";
 import { plainText } from "../../lib/invisible.js";
 import { html, useEffect, useRef } from "../../lib/preact.js";
 import { TimeLeft } from "./expiry.js";
+import { Summary } from "./summary.js";
 
 /** @typedef {import("./queue.js").Row} Row */
 /** @typedef {{ open?: string, link: (id: string) => string, now: number }} View */
@@ -26,7 +27,7 @@ export function Gist({ gist }) {
 
 /** @param {{ row: Row, view: View, selection?: Selection }} props */
 function InboxRow({ row: { approval, ended }, view: { open, link, now }, selection }) {
-  const { id, tool, subject, agreed, required, expires, start_by, turn, gist } = approval;
+  const { id, tool, subject, agreed, required, expires, start_by, turn, gist, summary } = approval;
   const item = useRef(/** @type {HTMLElement | null} */ (null));
   // Only the list scrolls; `scrollIntoView` would also move the request next to it.
   useEffect(() => {
@@ -39,7 +40,9 @@ function InboxRow({ row: { approval, ended }, view: { open, link, now }, selecti
   const badge =
     turn === "voted"
       ? html`<${Badge} tone="ok" icon="check">You approved${progress && ` · ${progress}`}<//>`
-      : progress && html`<${Badge} icon="user">${progress}<//>`;
+      : required === 0
+        ? html`<${Badge} icon="zap">Automated<//>`
+        : progress && html`<${Badge} icon="user">${progress}<//>`;
   const name = [tool, ...gist.map(({ name, value }) => `${name} ${value}`)].map(plainText).join(", ");
   const checkbox =
     selection &&
@@ -64,7 +67,7 @@ function InboxRow({ row: { approval, ended }, view: { open, link, now }, selecti
       ${ended ? html`<span class="time-left muted">No longer waiting</span>` : html`<${TimeLeft} expires=${start_by ?? expires} now=${now} />`}
       <span class="inbox-agent"><${Agent} subject=${subject} /></span>
       <span class="inbox-votes">${!ended && badge}</span>
-      <${Gist} gist=${gist} />
+      <span class="inbox-call"><${Summary} parts=${summary} /><${Gist} gist=${gist} /></span>
     </a>
   </li>`;
 }

@@ -3,6 +3,7 @@
 import { Badge } from "../../components/badge.js";
 import { Button, Copyable } from "../../components/controls.js";
 import { Card, Page } from "../../components/layout.js";
+import { Person } from "../../components/person.js";
 import { Empty, ErrorNotice, Loaded, Notice } from "../../components/states.js";
 import { Table } from "../../components/table.js";
 import { Text } from "../../components/text.js";
@@ -39,7 +40,7 @@ const ownPasskeys = ({ keys, subject }) => keys.filter(key => key.subject === su
 /** @param {Key} key */
 function status({ enrolled, confirmed_by }) {
   if (!enrolled) return html`<${Badge} tone="warn" icon="clock">Waiting for confirmation<//>`;
-  return confirmed_by ? html`Confirmed by <${Text} value=${confirmed_by} />` : "First or recovery key";
+  return confirmed_by ? html`Confirmed by <${Person} subject=${confirmed_by} />` : "First or recovery key";
 }
 
 /** @param {{ signers: Signers, maySign: boolean, reload: () => void }} props */
@@ -48,7 +49,7 @@ function KeyList({ signers, maySign, reload }) {
   const mayChange = signers.started ? maySign : signers.administrator;
   /** @type {import("../../components/table.js").Column<Key>[]} */
   const columns = [
-    { title: "Person", cell: key => html`<${Text} value=${key.subject} />` },
+    { title: "Person", cell: key => html`<${Person} subject=${key.subject} />` },
     { title: "Kind", secondary: true, cell: key => html`<${Text} value=${key.kind} />` },
     // A request's fingerprint is not shown, so that it has to come from the key's holder.
     {

@@ -138,7 +138,9 @@ export function ModifyDialog(props) {
       ${agreed.length > 0 && "Earlier votes no longer count, because they were for other arguments."}
     </p>
     <${Changes} before=${text ?? "{}"} after=${editedArguments(fields, edits)} />
-    <${Field} label="Note (optional)" hint="Auditors can read it. The agent cannot."><input ...${reasonInput} /><//>`;
+    <${Field} label="Note (optional)" hint="Other approvers and auditors can read it. The agent cannot."
+      ><input ...${reasonInput}
+    /><//>`;
   const back = html`<${Button} icon="arrow-left" onClick=${() => (vote.reset(), setStep("edit"))}>Back<//>`;
   return html`<${VoteDialog}
     ...${props}

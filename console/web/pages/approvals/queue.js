@@ -22,6 +22,13 @@ export const ORDERS = {
 };
 
 /**
+ * An empty summary keeps the row's height.
+ * @param {Listed} approval
+ * @returns {Listed}
+ */
+const withoutText = approval => ({ ...approval, gist: [], summary: approval.summary && [] });
+
+/**
  * The requests of a status, with their arguments. The ledger records such a listing as a payload read. So the listing
  * is polled without them, and they are read only when it has changed.
  * @param {string} status
@@ -39,10 +46,12 @@ export function useListing(status, text) {
   const refresh = useErasure(polled.data?.more ? ["policy", "approvals"] : ["policy"]);
   /** @type {import("../../lib/data.js").Resource<Listing>} */
   const full = useData("/api/approvals", { status }, { ...refresh, keep: true, body: text ? { text } : undefined });
-  const version = polled.data?.approvals.map(approval => `${approval.id} ${approval.agreed}`).join();
+  const version = polled.data?.approvals
+    .map(approval => `${approval.id} ${approval.agreed} ${approval.reviewed_by}`)
+    .join();
   useEffect(() => void (version !== undefined && full.reload()), [version]);
   // Text that could not be read again is dropped: it may have been erased.
-  const approvals = full.data?.approvals.map(approval => (full.error ? { ...approval, gist: [] } : approval));
+  const approvals = full.data?.approvals.map(approval => (full.error ? withoutText(approval) : approval));
   return {
     ...full,
     data: full.data && approvals && { ...full.data, approvals },
@@ -73,7 +82,7 @@ export function useRows(approvals, { shows, identity, sort, held, open, now }) {
     const current = listed.get(approval.id);
     listed.delete(approval.id);
     const stays = current && shows(current);
-    return { approval: current ?? { ...approval, gist: [] }, ended: !current, leftAt: stays ? null : (leftAt ?? now) };
+    return { approval: current ?? withoutText(approval), ended: !current, leftAt: stays ? null : (leftAt ?? now) };
   });
   rows.push(...[...listed.values()].filter(shows).map(approval => ({ approval, ended: false, leftAt: null })));
   if (!held || !before.length) {

@@ -9,17 +9,18 @@ import { Payload, Withheld } from "../../components/payload.js";
 import { Loaded } from "../../components/states.js";
 import { Text } from "../../components/text.js";
 import { Time } from "../../components/time.js";
-import { bytes, plural } from "../../lib/format.js";
+import { bytes } from "../../lib/format.js";
 import { plainText } from "../../lib/invisible.js";
 import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from "../../lib/preact.js";
 import { href } from "../../lib/router.js";
 import { useShortcuts } from "../../lib/shortcuts.js";
-import { Budgets, Circumstances, Earlier, Question, Traits, Votes } from "./context.js";
-import { standing } from "./ending.js";
+import { Circumstances, Earlier, Question, Traits, Votes } from "./context.js";
+import { standing, stillNeeded } from "./ending.js";
 import { TimeLeft, useConsoleTime } from "./expiry.js";
 import { descriptions } from "./form.js";
 import { ModifyDialog } from "./modify.js";
 import { PolicyChange, Changes, WITHHELD, useDetail, useReview } from "./review.js";
+import { Summary } from "./summary.js";
 import { ApproveDialog, AskDialog, DenyDialog, WithdrawDialog } from "./vote.js";
 
 /** @typedef {import("../../lib/types.js").ApprovalDetail} Detail */
@@ -76,7 +77,7 @@ function ArgumentsCard({ approval, view, session }) {
     hint=${approval.modified && CAPTIONS[approval.arguments_modified ? "modified" : "original"]}
     actions=${actions}
     flush
-    >${shape === "raw" ? raw : fields}<//
+    ><${Summary} parts=${approval.summary} />${shape === "raw" ? raw : fields}<//
   >`;
 }
 
@@ -102,7 +103,7 @@ function OtherVersion({ approval, session }) {
     </div>`;
   };
   return html`<${Card} title=${version === "original" ? "Original call" : "Changed call"} hint=${CAPTIONS[version]}>
-    ${session.can.payloads ? html`<${Payload} ...${payload}>${show}<//>` : html`<${Withheld} payload=${{ state: "forbidden" }} />`}
+    ${session.can.payloads || approval.access ? html`<${Payload} ...${payload} access=${approval.access}>${show}<//>` : html`<${Withheld} payload=${{ state: "forbidden" }} />`}
   <//>`;
 }
 
@@ -138,11 +139,12 @@ function DecisionBar({ approval, obstacle, editable, links: { inbox, next }, ope
       <p role="status">${obstacle}</p>
       ${onward}
     </div>`;
-  const others = approval.required - approval.agreed.length - 1;
+  const others = stillNeeded(approval);
+  const effect = others ? `Needs you and ${others}.` : "Your approval lets the call run.";
   const blocked = { disabled: Boolean(obstacle), "aria-describedby": obstacle ? "obstacle" : undefined };
   return html`<div class="decision-bar">
     <p id="obstacle" role="status" class=${obstacle ? "" : "decision-effect"}>
-      ${obstacle || (others > 0 ? `Needs you and ${plural(others, "more approver")}.` : "Your approval lets the call run.")}
+      ${obstacle || (approval.required ? effect : `Waits for ${others}, and needs no person.`)}
     </p>
     <div class="decision-buttons" role="group" aria-label="Decide">
       <${Button} icon="message" onClick=${() => open("ask")}>Ask back<//>
@@ -201,7 +203,6 @@ function Review({ detail, outdated, session, links, onVote }) {
       ${session.index && approval.run_id && html`<${Earlier} approval=${approval} />`}
       <${Votes} approval=${approval} session=${session} />
     </div>
-    ${pending && session.can.payloads && html`<${Budgets} approval=${approval} />`}
     <div class="row spread muted small request-foot">
       <span>${approval.requested && html`Requested <${Time} value=${approval.requested} format="full" />`}</span>
       <${Copyable} value=${approval.id} label="approval id" />
@@ -226,7 +227,7 @@ function Review({ detail, outdated, session, links, onVote }) {
 export function Request({ id, session, listed, links, onVote }) {
   const detail = useDetail(id);
   // The inbox is polled, so a change also arrives if the console has no index, and so no live events.
-  const version = listed && `${listed.status} ${listed.agreed}`;
+  const version = listed && `${listed.status} ${listed.agreed} ${listed.reviewed_by}`;
   const read = useRef(version);
   useEffect(() => {
     if (read.current !== version && detail.data) detail.reload();

@@ -8,7 +8,7 @@ import { Notice } from "../../components/states.js";
 import { Text } from "../../components/text.js";
 import { useErasure, useData } from "../../lib/data.js";
 import { sentence } from "../../lib/format.js";
-import { members } from "../../lib/json.js";
+import { members, tokenize } from "../../lib/json.js";
 import { html, useMemo, useState } from "../../lib/preact.js";
 import { useStore } from "../../lib/store.js";
 
@@ -19,7 +19,7 @@ export const WITHHELD = {
   erased: "The arguments were erased, so this call cannot be approved.",
   forbidden: "Your role cannot read the arguments.",
   binary: "The arguments are not text and cannot be shown, so this call cannot be approved here.",
-  closed: "The ledger lists arguments only until a call starts or its request ends.",
+  closed: "After a request has ended, only the approvers who voted on it can read its arguments.",
 };
 
 /**
@@ -38,6 +38,12 @@ export function useDetail(id) {
 }
 
 /**
+ * JSON without the white space between its tokens, which another client may write differently.
+ * @param {string} [text]
+ */
+const compact = (text = "") => (tokenize(text) ?? []).map(token => token.text).join("");
+
+/**
  * The arguments that differ between two versions of a call.
  * @param {{ before: string, after: string }} props
  */
@@ -45,7 +51,7 @@ export function Changes({ before, after }) {
   const lines = useMemo(() => {
     const [old, now] = [before, after].map(text => new Map(members(text)?.map(({ name, text }) => [name, text])));
     return [...new Set([...old.keys(), ...now.keys()])]
-      .filter(name => old.get(name) !== now.get(name))
+      .filter(name => compact(old.get(name)) !== compact(now.get(name)))
       .flatMap(name => [
         ...(old.has(name) ? [{ kind: "remove", text: `${name}: ${old.get(name)}` }] : []),
         ...(now.has(name) ? [{ kind: "add", text: `${name}: ${now.get(name)}` }] : []),

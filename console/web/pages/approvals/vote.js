@@ -6,11 +6,12 @@ import { ErrorNotice, Notice } from "../../components/states.js";
 import { Text } from "../../components/text.js";
 import { toast } from "../../components/toast.js";
 import { useAction } from "../../lib/data.js";
-import { plural, sentence } from "../../lib/format.js";
+import { sentence } from "../../lib/format.js";
 import { postSigned } from "../../lib/passkeys.js";
 import { html, useState } from "../../lib/preact.js";
 import { currentTenant } from "../../lib/session.js";
 import { unmet } from "./conditions.js";
+import { stillNeeded } from "./ending.js";
 
 /** @typedef {import("../../lib/preact.js").Children} Children */
 
@@ -103,12 +104,12 @@ export function VoteDialog({
 
 /** @param {VoteProps} props */
 export function ApproveDialog(props) {
-  const { tool, agreed, required } = props.approval;
+  const { tool } = props.approval;
   const signed = props.approval.codes.includes("SIGNATURES_REQUIRED");
   const vote = useVote(props);
   const [reason, reasonInput] = useInput();
   const [conditions, conditionsInput] = useInput();
-  const others = required - agreed.length - 1;
+  const others = stillNeeded(props.approval);
   const lines = conditions
     .split("\n")
     .map(line => line.trim())
@@ -124,10 +125,12 @@ export function ApproveDialog(props) {
     onSubmit=${send}
   >
     <p>
-      ${others > 0 ? `The call keeps waiting for ${plural(others, "more approver")}.` : "The agent may run this call once, with exactly the arguments shown."}
+      ${others ? `The call keeps waiting for ${others}.` : "The agent may run this call once, with exactly the arguments shown."}
       ${" "}${signed ? "You will be asked to sign with your passkey." : "Your vote is recorded under your name."}
     </p>
-    <${Field} label="Note (optional)" hint="Auditors can read it. The agent cannot."><input ...${reasonInput} /><//>
+    <${Field} label="Note (optional)" hint="Other approvers and auditors can read it. The agent cannot."
+      ><input ...${reasonInput}
+    /><//>
     <details>
       <summary class="muted">Attach conditions</summary>
       <${Field}
@@ -160,7 +163,7 @@ export function useDenial() {
   const [reason, reasonInput] = useInput();
   const [message, messageInput] = useInput();
   const tooLong = new TextEncoder().encode(message).length > TELL_AGENT_BYTES_MAX;
-  const fields = html`<${Field} label="Reason" hint="Auditors can read it. The agent cannot."
+  const fields = html`<${Field} label="Reason" hint="Other approvers and auditors can read it. The agent cannot."
       ><input required pattern=".*\\S.*" ...${reasonInput}
     /><//>
     <${Field}
