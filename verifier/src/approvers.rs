@@ -63,6 +63,8 @@ struct TenantAudit {
     audit: SignatureAudit,
     /// The first entry that depends on an expired change of keys. The audit ends there.
     ended_at: Option<u64>,
+    /// Whether the tenant uses signed approvals. Until then the audit takes only the entries about its voters.
+    has_begun: bool,
 }
 
 /// The audits of an archive's tenants, by opaque id.
@@ -85,14 +87,20 @@ impl Audits {
 
     /// Checks a tenant's next entry.
     pub fn add(&mut self, id: Hash, view: &EntryView<'_>, leaf: &[u8]) -> Option<Finding> {
-        if SignatureAudit::begins_with(view.kind) && !self.tenants.contains_key(&id) {
+        let (begins, changes_voters) = (SignatureAudit::begins_with(view.kind), SignatureAudit::changes_voters(view));
+        if (begins || changes_voters) && !self.tenants.contains_key(&id) {
             let mut audit = SignatureAudit::new(self.origin.clone(), self.root_key, TenantId::new(view.tenant).ok()?);
             if self.interrupted.contains(&id) {
                 audit.skip_entries();
             }
-            self.tenants.insert(id, TenantAudit { name: view.tenant.to_owned(), audit, ended_at: None });
+            self.tenants
+                .insert(id, TenantAudit { name: view.tenant.to_owned(), audit, ended_at: None, has_begun: false });
         }
         let tenant = self.tenants.get_mut(&id).filter(|tenant| tenant.ended_at.is_none())?;
+        tenant.has_begun |= begins;
+        if !tenant.has_begun && !changes_voters {
+            return None;
+        }
         if self.interrupted.contains(&id) && tenant.audit.lacks_keys_for(view) {
             tenant.ended_at = Some(view.seq.0);
             tenant.audit.skip_entries();
@@ -117,7 +125,8 @@ impl Audits {
     /// Reports what expiry kept from being checked. Unchecked signatures of a pinned tenant are a failure.
     pub fn report_expiry(&self, pins: &ApproverPins, not_checked: &mut Vec<String>) -> Vec<Finding> {
         let mut findings = Vec::new();
-        for TenantAudit { name, ended_at, .. } in self.interrupted.iter().filter_map(|id| self.tenants.get(id)) {
+        let interrupted = self.interrupted.iter().filter_map(|id| self.tenants.get(id));
+        for TenantAudit { name, ended_at, .. } in interrupted.filter(|tenant| tenant.has_begun) {
             not_checked
                 .push(format!("whether approvers authorized the policy changes of {name} after its expired entries"));
             let Some(seq) = ended_at else { continue };

@@ -1,5 +1,9 @@
 //! Invariant: a folder of evidence is checked without a node, and shows when anything of it was changed.
 
+mod bank;
+mod people;
+mod upgrade;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 

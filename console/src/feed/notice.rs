@@ -3,6 +3,7 @@
 use assent_calls::{Body, kind};
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
+use assent_ledger::subject::reviewer_of;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 
@@ -49,11 +50,13 @@ pub(crate) struct Notice {
     pub(crate) rules: Vec<String>,
     pub(crate) approval: Option<String>,
     pub(crate) expires: Option<Time>,
-    /// The policy roles that a request needs.
+    /// The policy roles that a request needs, and `reviewer(SUBJECT)` for each automated reviewer.
     pub(crate) roles: Vec<String>,
-    /// The number of approvers who must agree, and of those who have.
+    /// The number of people who must agree, and of those who have.
     pub(crate) required: Option<u32>,
     pub(crate) votes: Option<u32>,
+    /// The automated reviewer whose vote caused the notice.
+    pub(crate) automated_vote: Option<String>,
     /// How a request ended: `approved`, `denied`, `expired` or `void`.
     pub(crate) outcome: Option<String>,
     /// The cause of a quarantine.
@@ -83,9 +86,20 @@ impl Notice {
         self.id.get(.."msg_".len() + hash.len())
     }
 
+    /// The roles that a request needs of people.
+    pub(crate) fn people_roles(&self) -> Vec<&str> {
+        self.roles.iter().map(String::as_str).filter(|role| reviewer_of(role).is_none()).collect()
+    }
+
+    /// The automated reviewers that a request needs.
+    pub(crate) fn reviewers(&self) -> Vec<&str> {
+        self.roles.iter().filter_map(|role| reviewer_of(role)).collect()
+    }
+
     /// A headline without any text from an agent.
     pub(crate) fn title(&self) -> &'static str {
         match self.kind {
+            NoticeType::ApprovalRequested if self.required == Some(0) => "A call is waiting for an automated review",
             NoticeType::ApprovalRequested => "A call is waiting for approval",
             NoticeType::VoteNeeded => "A call needs another vote",
             NoticeType::ApprovalExpiring => "A request for approval is about to expire",
@@ -104,10 +118,12 @@ impl Notice {
             ("Stops", whole_tenant.then(|| "every agent of the tenant".to_owned())),
             ("Outcome", self.outcome.clone()),
             ("Votes", self.votes.zip(self.required).map(|(votes, required)| format!("{votes} of {required}"))),
+            ("Automated vote by", self.automated_vote.clone()),
             ("Tool", self.tool.clone()),
             ("Agent", self.agent.clone()),
             ("Rule", Some(self.rules.join(", "))),
-            ("Role", Some(self.roles.join(", "))),
+            ("Role", Some(self.people_roles().join(", "))),
+            ("Automated reviewer", Some(self.reviewers().join(", "))),
             ("Cause", self.trigger.clone()),
             ("By", self.actor.clone()),
             ("Run", self.run.clone()),

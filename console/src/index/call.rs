@@ -1,6 +1,6 @@
 //! A call as the index stores it.
 
-use assent_calls::{CallRecord, CallState, PayloadRef, kind};
+use assent_calls::{CallRecord, CallState, PayloadRef, Validity, Vote, kind};
 use assent_kernel::reason::ReasonCode;
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
@@ -36,7 +36,7 @@ pub(crate) struct CallRow {
     cause: String,
     shadow_rule: Option<String>,
     pub(crate) approval: Option<String>,
-    /// The votes that counted, oldest first.
+    /// The votes that counted when they were cast, oldest first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) votes: Vec<VoteRow>,
     /// If it waited: the salted commitments to the agent's arguments and to an approver's latest version. Entries contain them too.
@@ -63,11 +63,19 @@ pub(crate) struct CallRow {
 pub(crate) struct VoteRow {
     pub(crate) by: String,
     action: String,
+    seq: u64,
+    automated: bool,
+    validity: Validity,
 }
 
 impl CallRow {
     pub(crate) fn tool(&self) -> &str {
         &self.shape.tool
+    }
+
+    /// The position of a vote by one of these subjects.
+    pub(crate) fn vote_of(&self, subjects: &[String]) -> Option<u64> {
+        self.votes.iter().find(|vote| subjects.contains(&vote.by)).map(|vote| vote.seq)
     }
 
     /// The row for a call's first decision, before [`Self::update`].
@@ -99,8 +107,14 @@ impl CallRow {
         self.shape.outcome = Outcome::of(call);
         if !call.approvals.is_empty() {
             let counted = || call.votes().filter(|vote| vote.counted);
-            self.votes =
-                counted().map(|vote| VoteRow { by: vote.approver.clone(), action: vote.action.clone() }).collect();
+            let row = |vote: &Vote| VoteRow {
+                by: vote.approver.clone(),
+                action: vote.action.clone(),
+                seq: vote.seq,
+                automated: call.is_automated(vote),
+                validity: call.validity(vote),
+            };
+            self.votes = counted().map(row).collect();
             let changes = counted().flat_map(|vote| &vote.payloads).filter(|payload| payload.role == "modified");
             // An agent that repeats its call sends another copy. The approvers saw the first.
             let original = self.arguments.first().or(call.requested_arguments());

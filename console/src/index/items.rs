@@ -2,6 +2,7 @@
 
 use assent_calls::kind;
 use assent_ledger::entry::EntryView;
+use assent_ledger::subject::reviewer_of;
 use serde_json::{Value, json};
 
 use super::call::CallRow;
@@ -68,6 +69,7 @@ fn describe(entry: &EntryView<'_>, body: Body<'_>) -> Option<Value> {
             "approval": text("approval"),
             "approver": text("approver"),
             "action": text("action"),
+            "automated": body.list("roles").filter_map(|role| role.0?.as_str()).any(|role| reviewer_of(role).is_some()),
             "counted": body.flag("counted"),
             "status": text("status"),
             "votes": body.number("votes"),

@@ -13,7 +13,7 @@ use super::shape::Catalog;
 use crate::feed::database::{self, DatabaseError, Result};
 
 /// Increase it with any change to the schema or to a stored JSON value. An index of another version is rebuilt.
-const VERSION: u32 = 4;
+const VERSION: u32 = 5;
 const SCHEMA: &str = "
     CREATE TABLE tenants (name TEXT PRIMARY KEY) WITHOUT ROWID;
     CREATE TABLE shapes (id INTEGER PRIMARY KEY, tenant TEXT NOT NULL, data TEXT NOT NULL);

@@ -22,6 +22,7 @@ pub(super) enum Claim {
 }
 
 /// The directory of the claims, if replicas share one.
+#[derive(Clone)]
 pub(super) struct Claims(Option<PathBuf>);
 
 impl Claims {
@@ -33,11 +34,18 @@ impl Claims {
         Ok(Claims(Some(directory)))
     }
 
+    fn path(&self, endpoint: &str, id: &str) -> Option<PathBuf> {
+        self.0.as_ref().map(|directory| directory.join(format!("{endpoint}.{id}")))
+    }
+
+    /// Whether a replica is known to have delivered a message. It blocks.
+    pub(super) fn is_delivered(&self, endpoint: &str, id: &str) -> bool {
+        self.path(endpoint, id).is_some_and(|path| fs::metadata(path).is_ok_and(|file| file.len() > 0))
+    }
+
     /// Claims a message. If the directory fails, a duplicate is better than no message.
     pub(super) async fn claim(&self, endpoint: &str, id: &str) -> Claim {
-        let Some(path) = self.0.as_ref().map(|directory| directory.join(format!("{endpoint}.{id}"))) else {
-            return Claim::Own(None);
-        };
+        let Some(path) = self.path(endpoint, id) else { return Claim::Own(None) };
         let claim = move || {
             let file = File::options().create(true).truncate(false).write(true).open(path)?;
             match file.try_lock() {

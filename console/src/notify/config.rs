@@ -18,7 +18,7 @@ use crate::feed::notice::{Notice, NoticeType};
 
 /// The value of `tenants` that selects every tenant.
 const ALL_TENANTS: &str = "*";
-/// The role of a request that names none.
+/// The role of a request that needs a person and names no role.
 const DEFAULT_ROLE: &str = "approver";
 /// The types that an endpoint gets by default.
 const EVENTS: [NoticeType; 3] =
@@ -95,8 +95,8 @@ impl Endpoint {
 
     /// Whether the endpoint receives this notice. Roles select only among the notices about requests.
     pub(super) fn wants(&self, notice: &Notice) -> bool {
-        let is_needed =
-            |role: &String| notice.roles.contains(role) || (notice.roles.is_empty() && role == DEFAULT_ROLE);
+        let needs_any_person = notice.required != Some(0) && notice.people_roles().is_empty();
+        let is_needed = |role: &String| notice.roles.contains(role) || (needs_any_person && role == DEFAULT_ROLE);
         let has_role = notice.approval.is_none() || self.roles.as_ref().is_none_or(|roles| roles.iter().any(is_needed));
         has_role && self.serves(&notice.tenant) && self.events.contains(&notice.kind)
     }

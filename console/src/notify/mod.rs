@@ -8,6 +8,7 @@ mod courier;
 mod limits;
 mod message;
 mod outbox;
+mod recovery;
 mod sender;
 mod smtp;
 mod waiting;
@@ -20,20 +21,18 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
 use assent_calls::CallTracker;
-use assent_ledger::entry::EntryView;
-use assent_sdk::v1::EntriesRequest;
-use assent_sdk::{Client, ClientError};
+use assent_sdk::Client;
 use serde::Serialize;
 use tokio::sync::Notify;
 
 use self::claims::Claims;
 use self::config::{Endpoint, Format};
 use self::limits::TEST_INTERVAL;
-use self::outbox::{Outbox, Position, Totals};
+use self::outbox::{Outbox, Totals};
 use self::sender::Sender;
 use crate::feed::database;
 use crate::feed::notice::{Notice, NoticeReader, NoticeType};
-use crate::feed::{Feed, FeedError, RECONNECT_DELAY, deadline, now};
+use crate::feed::{Feed, FeedError, RECONNECT_DELAY, now};
 
 const FILE_NAME: &str = "notifications.db";
 
@@ -86,27 +85,6 @@ impl Route {
     }
 }
 
-/// A tracker that knows the calls of the queued requests: it has read the entries from the oldest of them up to `position`.
-async fn queued_calls(
-    client: &Client,
-    oldest: Option<Notice>,
-    position: &Position,
-) -> Result<CallTracker, ClientError> {
-    let mut tracker = CallTracker::default();
-    let Some(oldest) = oldest else { return Ok(tracker) };
-    let request = EntriesRequest { from_time: oldest.time.to_string(), ..EntriesRequest::default() };
-    let mut entries = client.entries(request, deadline()).await?;
-    while let Some(record) = entries.next().await? {
-        let Ok(entry) = EntryView::parse(&record.leaf) else { continue };
-        if position.mark.as_ref().map_or(entry.time >= position.since, |mark| record.seq > mark.seq) {
-            break;
-        }
-        // These entries have already cancelled their messages.
-        let _ = tracker.apply(&entry);
-    }
-    Ok(tracker)
-}
-
 /// The configured endpoints and their outbox.
 pub(crate) struct Notifier {
     routes: Vec<Route>,
@@ -129,13 +107,13 @@ impl Notifier {
         let senders = config::read(file)?.into_iter().map(Sender::new).collect::<Result<Vec<_>, _>>()?;
         let path = directory.join(FILE_NAME);
         let endpoints: Vec<_> = senders.iter().map(|sender| &sender.endpoint).collect();
+        let claims = Claims::open(shared)?;
         // Unlike the index, the outbox cannot be rebuilt, so only the operator may discard it.
-        let outbox = Outbox::open(&path, &endpoints, now()).map_err(|error| {
+        let outbox = Outbox::open(&path, &endpoints, claims.clone(), now()).map_err(|error| {
             format!("cannot open {}: {error}; deleting it discards the undelivered notifications", path.display())
         })?;
         let route = |sender| Route { sender, wake: Notify::new(), last_tests: Mutex::default() };
         let routes = senders.into_iter().map(route).collect();
-        let claims = Claims::open(shared)?;
         Ok(Notifier { routes, outbox, claims, console: console.to_owned(), is_live: AtomicBool::new(false) })
     }
 
@@ -168,12 +146,14 @@ impl Notifier {
     }
 
     async fn intake(self: &Arc<Self>, client: Client) -> Result<Infallible, FeedError> {
-        let stored = self.outbox.with(|queue| Ok((queue.position()?, queue.oldest_request()?, queue.waiting_calls()?)));
-        let (position, oldest, waiting) = stored.await?;
+        let position = self.outbox.with(|queue| queue.position()).await?;
         let mut feed = Feed::open(client.clone(), position.mark.as_ref(), position.since).await?;
-        let read = queued_calls(&client, oldest, &position).await?;
-        let calls: BTreeMap<_, _> = read.into_open().chain(waiting).map(|call| (call.id, call)).collect();
-        let mut reader = (NoticeReader::default(), CallTracker::resume(0, calls.into_values()));
+        if !position.has_waiting {
+            let requests = recovery::waiting_at(&client, &position).await?;
+            self.outbox.with(move |queue| queue.recover(&requests)).await?;
+        }
+        let calls = self.outbox.with(|queue| queue.waiting_calls()).await?;
+        let mut reader = (NoticeReader::default(), CallTracker::resume(0, calls));
         loop {
             let batch = feed.next().await?;
             // Entries that are not read yet may have ended a request.

@@ -8,9 +8,10 @@ use assent_calls::{CallRecord, CallState, CallTracker};
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use assent_sdk::v1::EntryRecord;
-use rusqlite::{Connection, OptionalExtension, Params};
+use rusqlite::{Connection, OptionalExtension};
 use serde::{Deserialize, Serialize};
 
+use super::claims::Claims;
 use super::config::Endpoint;
 use super::limits::{DROPPED_INTERVAL_MICROS, MESSAGE_BACKOFF_SECONDS_MAX, RETRY_MICROS};
 use super::waiting::{self, Waiting};
@@ -39,6 +40,9 @@ pub(super) struct Position {
     pub(super) mark: Option<Mark>,
     /// Earlier entries are history, and are not announced.
     pub(super) since: Time,
+    /// Whether the waiting requests are stored. An earlier release does not store them, and drops this field when it advances.
+    #[serde(default)]
+    pub(super) has_waiting: bool,
 }
 
 /// The state of an endpoint.
@@ -61,32 +65,25 @@ pub(crate) struct Totals {
 
 /// A shared handle to the queue.
 #[derive(Clone)]
-pub(super) struct Outbox(Arc<Mutex<Connection>>);
+pub(super) struct Outbox(Arc<Mutex<Connection>>, Claims);
 
 impl Outbox {
-    /// Opens the queue, and discards the messages that the configuration no longer permits.
-    pub(super) fn open(path: &Path, endpoints: &[&Endpoint], now: Time) -> Result<Outbox> {
+    /// Opens the queue, and discards the messages that are not to be sent any more.
+    pub(super) fn open(path: &Path, endpoints: &[&Endpoint], claims: Claims, now: Time) -> Result<Outbox> {
         let mut connection = database::open(path, SCHEMA, VERSION)?;
         let transaction = connection.transaction()?;
         transaction.execute_batch(waiting::SCHEMA)?;
         if meta::<Position>(&transaction, POSITION)?.is_none() {
-            set_meta(&transaction, POSITION, &Position { mark: None, since: now })?;
+            set_meta(&transaction, POSITION, &Position { mark: None, since: now, has_waiting: true })?;
         }
-        let routes = "SELECT DISTINCT endpoint, tenant FROM messages";
-        let routes: Vec<(String, String)> =
-            transaction.prepare(routes)?.query_map([], |row| row.try_into())?.collect::<rusqlite::Result<_>>()?;
-        for (name, tenant) in routes {
-            if !endpoints.iter().any(|endpoint| endpoint.name == name && endpoint.serves(&tenant)) {
-                transaction.execute("DELETE FROM messages WHERE endpoint = ? AND tenant = ?", (name, tenant))?;
-            }
-        }
+        Queue(&transaction, &claims).purge(endpoints, now)?;
         // An endpoint starts when it is first configured, even if the console then catches up on older entries.
         let known: Vec<(String, Time)> = meta(&transaction, ENDPOINTS)?.unwrap_or_default();
         let added = |name: &str| known.iter().find(|(known, _)| known == name).map_or(now, |(_, time)| *time);
         let current: Vec<_> = endpoints.iter().map(|endpoint| (&endpoint.name, added(&endpoint.name))).collect();
         set_meta(&transaction, ENDPOINTS, &current)?;
         transaction.commit()?;
-        Ok(Outbox(Arc::new(Mutex::new(connection))))
+        Ok(Outbox(Arc::new(Mutex::new(connection)), claims))
     }
 
     /// Runs `work` in one transaction, off the async threads.
@@ -94,11 +91,11 @@ impl Outbox {
         &self,
         work: impl FnOnce(&Queue<'_>) -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        let shared = self.0.clone();
+        let Outbox(shared, claims) = self.clone();
         blocking(move || {
             let mut connection = shared.lock().unwrap_or_else(PoisonError::into_inner);
             let transaction = connection.transaction()?;
-            let result = work(&Queue(&transaction))?;
+            let result = work(&Queue(&transaction, &claims))?;
             transaction.commit()?;
             Ok(result)
         })
@@ -107,7 +104,7 @@ impl Outbox {
 }
 
 /// The queue during a transaction.
-pub(super) struct Queue<'a>(&'a Connection);
+pub(super) struct Queue<'a>(&'a Connection, &'a Claims);
 
 impl Queue<'_> {
     /// The place where queueing continues.
@@ -120,8 +117,7 @@ impl Queue<'_> {
         let position = self.position()?;
         let since = position.mark.map_or(position.since, |mark| Time(mark.time.0 + 1));
         // The calls are known by their positions too.
-        self.0.execute("DELETE FROM waiting", [])?;
-        set_meta(self.0, POSITION, &Position { mark: None, since })
+        set_meta(self.0, POSITION, &Position { mark: None, since, has_waiting: false })
     }
 
     /// The calls of the waiting requests.
@@ -129,16 +125,32 @@ impl Queue<'_> {
         Waiting(self.0).calls()
     }
 
-    /// The oldest queued request whose call is not stored, as after an upgrade or a restore.
-    pub(super) fn oldest_request(&self) -> Result<Option<Notice>> {
-        let sql = "SELECT notice FROM messages WHERE approval IS NOT NULL AND (tenant, approval) NOT IN (SELECT tenant, approval FROM waiting)
-                   ORDER BY rowid LIMIT 1";
-        self.notice(sql, [])
+    /// Stores the requests that waited at the position, and discards the messages about others.
+    pub(super) fn recover(&self, requests: &[(Notice, CallRecord)]) -> Result<()> {
+        Waiting(self.0).replace(requests)?;
+        let ended = "DELETE FROM messages WHERE approval IS NOT NULL AND (tenant, approval) NOT IN (SELECT tenant, approval FROM waiting)";
+        self.0.execute(ended, [])?;
+        set_meta(self.0, POSITION, &Position { has_waiting: true, ..self.position()? })
     }
 
-    fn notice(&self, sql: &str, parameters: impl Params) -> Result<Option<Notice>> {
-        let text: Option<String> = self.0.query_row(sql, parameters, |row| row.get(0)).optional()?;
-        Ok(text.as_deref().map(serde_json::from_str).transpose()?)
+    /// Discards the messages that the configuration no longer permits, and those that another replica has delivered.
+    fn purge(&self, endpoints: &[&Endpoint], now: Time) -> Result<()> {
+        let mut select = self.0.prepare("SELECT endpoint, notice FROM messages")?;
+        let messages: Vec<(String, String)> =
+            select.query_map([], |row| row.try_into())?.collect::<rusqlite::Result<_>>()?;
+        for (name, text) in messages {
+            let notice: Notice = serde_json::from_str(&text)?;
+            let permits = |endpoint: &&Endpoint| match notice.kind {
+                NoticeType::Dropped => endpoint.serves(&notice.tenant),
+                _ => endpoint.wants(&notice),
+            };
+            if !endpoints.iter().any(|endpoint| endpoint.name == name && permits(endpoint)) {
+                self.0.execute("DELETE FROM messages WHERE endpoint = ? AND id = ?", (&name, &notice.id))?;
+            } else if self.1.is_delivered(&name, &notice.id) {
+                self.delivered(&name, &notice, now)?;
+            }
+        }
+        Ok(())
     }
 
     /// Queues and cancels the messages for a batch of entries, and advances the position.
@@ -198,6 +210,10 @@ impl Queue<'_> {
     /// Queues a message, or drops it if the queue for its tenant and type is full.
     fn enqueue(&self, endpoint: &Endpoint, notice: &Notice) -> Result<()> {
         let (name, tenant) = (&endpoint.name, &notice.tenant);
+        // A replica that catches up must not fill its queue with messages that another has delivered.
+        if self.1.is_delivered(name, &notice.id) {
+            return self.delivered(name, notice, notice.time);
+        }
         let count = "SELECT count(*) FROM messages WHERE endpoint = ? AND priority = ? AND tenant = ?";
         if self.0.query_row(count, (name, notice.kind as u8, tenant), |row| row.get::<_, u32>(0))? < endpoint.queue {
             return self.insert(name, notice);
@@ -247,7 +263,9 @@ impl Queue<'_> {
     pub(super) fn next(&self, endpoint: &str, last_tenant: &str, is_live: bool, now: Time) -> Result<Option<Notice>> {
         let sql = "SELECT notice FROM messages WHERE endpoint = ? AND due <= ? AND (? OR approval IS NULL)
                    ORDER BY priority, tenant <= ?, tenant, rowid LIMIT 1";
-        self.notice(sql, (endpoint, signed(now.0), is_live, last_tenant))
+        let parameters = (endpoint, signed(now.0), is_live, last_tenant);
+        let text: Option<String> = self.0.query_row(sql, parameters, |row| row.get(0)).optional()?;
+        Ok(text.as_deref().map(serde_json::from_str).transpose()?)
     }
 
     /// Records a successful attempt.
@@ -255,7 +273,7 @@ impl Queue<'_> {
         self.0.execute("DELETE FROM messages WHERE endpoint = ? AND id = ?", (endpoint, &notice.id))?;
         self.0.execute(
             "INSERT INTO totals (endpoint, tenant, delivered, last_success) VALUES (?1, ?2, 1, ?3)
-             ON CONFLICT DO UPDATE SET delivered = delivered + 1, last_success = ?3",
+             ON CONFLICT DO UPDATE SET delivered = delivered + 1, last_success = max(coalesce(last_success, 0), ?3)",
             (endpoint, &notice.tenant, signed(now.0)),
         )?;
         self.resume(endpoint)

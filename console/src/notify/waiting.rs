@@ -1,6 +1,8 @@
 //! The requests that still wait, from which the later notices about them are made. Each is stored with its call, so that a restart need not
 //! read the ledger again.
 
+use std::collections::BTreeSet;
+
 use assent_calls::{CallRecord, CallState, Expiry};
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
@@ -32,6 +34,24 @@ impl Waiting<'_> {
         self.all("SELECT call FROM waiting", [])
     }
 
+    /// Replaces all requests. One that remains is not reminded of again.
+    pub(super) fn replace(&self, requests: &[(Notice, CallRecord)]) -> Result<()> {
+        let reminded: BTreeSet<String> = self
+            .all::<Notice>("DELETE FROM waiting WHERE remind IS NULL RETURNING notice", [])?
+            .into_iter()
+            .map(|it| it.id)
+            .collect();
+        self.0.execute("DELETE FROM waiting", [])?;
+        for (request, call) in requests {
+            self.add(request, call)?;
+            if reminded.contains(&request.id) {
+                let sql = "UPDATE waiting SET remind = NULL WHERE tenant = ? AND approval = ?";
+                self.0.execute(sql, (&request.tenant, &request.approval))?;
+            }
+        }
+        Ok(())
+    }
+
     /// Remembers a new request.
     pub(super) fn add(&self, request: &Notice, call: &CallRecord) -> Result<()> {
         let remind =
@@ -51,7 +71,7 @@ impl Waiting<'_> {
         Ok(request.filter(|_| is_agreement).map(|request| Notice {
             id: format!("{}_vote_{}", request.id, entry.seq.0),
             votes: Some(approval.agreed),
-            ..caused_by(entry, NoticeType::VoteNeeded, request)
+            ..caused_by(entry, call, NoticeType::VoteNeeded, request)
         }))
     }
 
@@ -69,7 +89,7 @@ impl Waiting<'_> {
             _ => "void",
         };
         let (id, outcome) = (format!("{}_ended", request.id), Some(outcome.to_owned()));
-        Ok(Some(Notice { id, outcome, expires: None, ..caused_by(entry, NoticeType::ApprovalEnded, request) }))
+        Ok(Some(Notice { id, outcome, expires: None, ..caused_by(entry, call, NoticeType::ApprovalEnded, request) }))
     }
 
     /// The reminders that are due. Each is returned once.
@@ -86,6 +106,8 @@ impl Waiting<'_> {
     }
 }
 
-fn caused_by(entry: &EntryView<'_>, kind: NoticeType, request: Notice) -> Notice {
-    Notice { kind, seq: Some(entry.seq.0), time: entry.time, ..request }
+fn caused_by(entry: &EntryView<'_>, call: &CallRecord, kind: NoticeType, request: Notice) -> Notice {
+    let vote = call.votes().find(|vote| vote.seq == entry.seq.0 && vote.counted && call.is_automated(vote));
+    let automated_vote = vote.map(|vote| vote.approver.clone());
+    Notice { kind, seq: Some(entry.seq.0), time: entry.time, automated_vote, ..request }
 }

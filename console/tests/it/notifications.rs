@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use assent_sdk::v1::{self, ApprovalAction};
+use assent_testkit::commands::Program;
 use axum::Router;
 use axum::http::{HeaderMap, StatusCode, Uri};
 use serde_json::{Value, json};
@@ -280,4 +281,135 @@ async fn notifications_and_the_index_continue_on_a_ledger_that_lacks_their_posit
     shorter.kill_tool("acme", "after").await;
     assert_eq!(until(&shorter.sign_in("admin").await, "/api/calls", |_| true).await["calls"], json!([]));
     assert_eq!(receiver.accepted("hook", 2).await[1].body["data"]["tool"], "after");
+}
+
+/// The type, run and outcome of an endpoint's accepted messages, once there are `count`.
+async fn told(receiver: &Receiver, endpoint: &str, count: usize) -> Value {
+    let fields = |body: &Value| json!([body["type"], body["data"]["run"], body["data"]["outcome"]]);
+    receiver.accepted(endpoint, count).await.iter().map(|request| fields(&request.body)).collect()
+}
+
+#[tokio::test]
+async fn follow_ups_survive_an_upgrade_and_a_change_of_history() {
+    let mut world = World::without_console().await;
+    let receiver = Receiver::start(&world, &[("hook", "webhook", FOLLOW_UPS)]).await;
+    world.start_console(&NOTIFY).await;
+    let (first, second) =
+        (world.waiting("a", "wire", r#"{"n": 1}"#).await, world.waiting("b", "wire", r#"{"n": 2}"#).await);
+    status_becomes(&world, "delivered", 2).await;
+    // The file as the previous release leaves it, and then with a last entry that the ledger does not have, as after a restore.
+    let upgrade =
+        "DROP TABLE waiting; UPDATE meta SET value = json_remove(value, '$.has_waiting') WHERE name = 'position'";
+    let restore = "UPDATE meta SET value = json_set(value, '$.mark.hash', hex(zeroblob(32))) WHERE name = 'position'";
+    for (sql, approval, action, delivered) in
+        [(upgrade, &first, ApprovalAction::Approve, 3), (restore, &second, ApprovalAction::Deny, 4)]
+    {
+        world.stop_console().await;
+        rusqlite::Connection::open(world.dir.path().join("console/notifications.db"))
+            .unwrap()
+            .execute_batch(sql)
+            .unwrap();
+        world.resolve(approval, action).await;
+        world.start_console(&NOTIFY).await;
+        status_becomes(&world, "delivered", delivered).await;
+    }
+    world.resolve(&first, ApprovalAction::Deny).await;
+    let expected = json!([
+        ["approval.requested", "a", null],
+        ["approval.requested", "b", null],
+        ["approval.vote_needed", "a", null],
+        ["approval.ended", "b", "denied"],
+        ["approval.ended", "a", "denied"],
+    ]);
+    assert_eq!(told(&receiver, "hook", 5).await, expected);
+}
+
+#[tokio::test]
+async fn a_replica_that_catches_up_drops_nothing_that_was_delivered() {
+    let mut world = World::without_console().await;
+    let receiver =
+        Receiver::start(&world, &[("hook", "webhook", "tenants = ['acme']\nper_minute = 6000\nqueue = 2")]).await;
+    let flags = ["--notify", "notify.toml", "--shared-dir", "shared"];
+    let other = [&flags[..], &["--data-dir", "replica"]].concat();
+    world.start_console(&other).await;
+    world.start_console(&flags).await;
+    for amount in 1..=5 {
+        world.waiting("job", "pay", &format!(r#"{{"amount": {amount}}}"#)).await;
+        receiver.accepted("hook", amount).await;
+    }
+    status_becomes(&world, "delivered", 5).await;
+    world.start_console(&other).await;
+    let status = status_becomes(&world, "delivered", 5).await;
+    assert_eq!((&status["dropped"], &status["pending"], receiver.of("hook").len()), (&json!(0), &json!(0), 5));
+}
+
+#[tokio::test]
+async fn reviewers_are_not_routed_as_people_and_narrower_roles_purge_the_queue() {
+    let mut world = World::without_console().await;
+    let bundle = include_str!("bundle.yaml")
+        .replace("approval: {fields: [amount]}", "approval: {reviewer: screen, required: 0}")
+        .replace("approval: {required: 2}", "approval: {reviewer: screen, required: 1}");
+    world.activate(&bundle).await;
+    let [anyone, screen] = ["approver", "reviewer(screen)"].map(|role| format!("{FOLLOW_UPS}\nroles = ['{role}']"));
+    let endpoints =
+        [("narrowed", "webhook", FOLLOW_UPS), ("anyone", "webhook", &anyone), ("screen", "webhook", &screen)];
+    let receiver = Receiver::start(&world, &endpoints).await;
+    receiver.respond("narrowed", 410);
+    world.start_console(&NOTIFY).await;
+    let (alone, both) = (world.waiting("a", "pay", r#"{"amount": 1}"#).await, world.waiting("b", "wire", "{}").await);
+    status_becomes(&world, "pending", 2).await;
+    let request = &receiver.accepted("screen", 2).await[0].body["data"];
+    assert_eq!(json!([request["roles"], request["reviewers"], request["required"]]), json!([null, ["screen"], 0]));
+    receiver.accepted("anyone", 1).await;
+
+    let file = world.dir.path().join("notify.toml");
+    let narrowed = fs::read_to_string(&file).unwrap().replacen("tenants =", "roles = ['approver']\ntenants =", 1);
+    fs::write(&file, narrowed).unwrap();
+    world.start_console(&NOTIFY).await;
+    status_becomes(&world, "pending", 1).await;
+
+    let issue = "--config client.toml credential issue --tenant acme --name screen --role reviewer --subject screen --out screen.token";
+    let commands = world.cluster.commands();
+    commands.run(Program::Assent, &issue.split(' ').collect::<Vec<_>>()).await.unwrap();
+    for approval in [&alone, &both] {
+        let vote =
+            ["--config", "client.toml", "--token-file", "screen.token", "approval", "resolve", approval, "approve"];
+        commands.output(Program::Assent, &vote).await.unwrap();
+    }
+    let expected = json!([["approval.requested", "b", null], ["approval.vote_needed", "b", null]]);
+    assert_eq!(told(&receiver, "anyone", 2).await, expected);
+    let vote = &receiver.of("anyone")[1].body["data"];
+    assert_eq!(json!([vote["votes"], vote["required"], vote["automated_vote"]]), json!([0, 1, "screen"]));
+    let is_end = |request: &Request| request.body["data"]["outcome"] == "approved";
+    let ended = eventually(|| ready(receiver.of("screen").into_iter().find(is_end))).await;
+    assert_eq!(json!([ended.body["data"]["run"], ended.body["data"]["automated_vote"]]), json!(["a", "screen"]));
+}
+
+#[tokio::test]
+async fn no_message_or_stored_file_has_an_argument_a_summary_or_a_display_name() {
+    let mut world = World::without_console().await;
+    let summary = "summary: 'SUMMARY {to}'\n    description: Sends money";
+    let bundle = include_str!("bundle.yaml").replace("description: Sends money", summary);
+    world.activate(&bundle.replace("{fields: [amount]}", "{required: 2}")).await;
+    let formats = ["webhook", "slack", "teams"];
+    let receiver = Receiver::start(&world, &formats.map(|format| (format, format, FOLLOW_UPS))).await;
+    world.start_console(&NOTIFY).await;
+    let [tenant, subject, display_name] = ["acme", "ada", "DISPLAY"].map(str::to_owned);
+    let request = v1::NamePersonRequest { tenant, subject, display_name, ..Default::default() };
+    world.client("admin").name_person(request, deadline()).await.unwrap();
+    let approval = world.waiting("job", "pay", r#"{"to": "ARGUMENT"}"#).await;
+    for (count, action) in [(1, Some(ApprovalAction::Approve)), (2, Some(ApprovalAction::Deny)), (3, None)] {
+        for format in formats {
+            receiver.accepted(format, count).await;
+        }
+        if let Some(action) = action {
+            world.resolve(&approval, action).await;
+        }
+    }
+    until(&world.sign_in("admin").await, "/api/calls", |json| json["calls"][0]["outcome"] == "refused").await;
+    let files = fs::read_dir(world.dir.path().join("console")).unwrap().flat_map(|file| fs::read(file.unwrap().path()));
+    let stored: String = files.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).collect();
+    assert!(stored.contains(&approval));
+    let all = format!("{stored}{:?}", receiver.requests.lock().unwrap());
+    assert_eq!(["ARGUMENT", "SUMMARY", "DISPLAY"].map(|text| all.contains(text)), [false; 3]);
 }

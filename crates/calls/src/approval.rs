@@ -1,6 +1,7 @@
 //! An approval request and the votes on it.
 
 use assent_ledger::ids::Time;
+use assent_ledger::subject::reviewer_of;
 use serde::{Deserialize, Serialize};
 
 use crate::limits::VOTES_PER_APPROVAL_MAX;
@@ -15,17 +16,17 @@ pub struct Approval {
     pub requested: Option<Position>,
     /// The deadline for votes, if the request was read.
     pub expires: Option<Time>,
-    /// The number of approvers that must agree.
+    /// The number of people that must agree.
     pub required: u32,
-    /// The roles that they must have; empty for any approver.
+    /// The roles that they must have, if any, and `reviewer(SUBJECT)` for each automated reviewer that must agree too.
     pub roles: Vec<String>,
-    /// The kernel's count of agreeing approvers at the latest vote that counted.
+    /// The kernel's count of agreeing people at the latest vote that counted.
     pub agreed: u32,
     /// The votes, oldest first, including those that did not count.
     pub votes: Vec<Vote>,
 }
 
-/// A person's vote.
+/// A vote, by a person or [an automated reviewer](crate::CallRecord::is_automated).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Vote {
     /// The position of its entry.
@@ -54,15 +55,16 @@ impl Vote {
 }
 
 impl Approval {
-    /// The distinct people who agreed since the arguments were last modified. A vote whose credential was revoked before the approval was
-    /// complete is among them, but not counted in [`agreed`](Self::agreed).
+    /// The distinct people who agreed since the arguments were last modified. A vote that became void before the approval was complete is
+    /// among them, but not counted in [`agreed`](Self::agreed). [`CallRecord::approvers`](crate::CallRecord::approvers) omits it.
     pub fn approvers(&self) -> Vec<&str> {
         let mut approvers = Vec::new();
         for vote in self.votes.iter().filter(|vote| vote.agrees()) {
             if vote.action == "modify" {
                 approvers.clear();
             }
-            if !approvers.contains(&vote.approver.as_str()) {
+            let is_reviewer = self.roles.iter().any(|role| reviewer_of(role) == Some(&vote.approver));
+            if !is_reviewer && !approvers.contains(&vote.approver.as_str()) {
                 approvers.push(vote.approver.as_str());
             }
         }

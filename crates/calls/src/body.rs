@@ -4,6 +4,7 @@
 
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
+use assent_ledger::subject::reviewer_of;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 
@@ -71,9 +72,9 @@ pub struct ApprovalRequest {
     /// The deadline for votes.
     #[serde(deserialize_with = "time")]
     pub expires: Option<Time>,
-    /// The number of approvers that must agree.
+    /// The number of people that must agree.
     pub required: u32,
-    /// The roles that they must have.
+    /// The roles that they must have, and `reviewer(SUBJECT)` for each automated reviewer that must agree too.
     pub roles: Vec<String>,
     /// The subject that made the call.
     pub subject: String,
@@ -101,12 +102,21 @@ pub struct Ballot {
     /// In the vote that grants the approval, from kernel version 13 on: the deadline for starting the call.
     #[serde(deserialize_with = "time")]
     pub expires: Option<Time>,
-    /// The number of approvers that must agree.
+    /// The number of people that must agree.
     pub required: u32,
+    /// The roles in which it was cast.
+    pub roles: Vec<String>,
     /// The approval's status after it.
     pub status: String,
-    /// The number that agree.
+    /// The number of people that agree.
     pub votes: u32,
+}
+
+impl Ballot {
+    /// Whether an automated reviewer cast it.
+    pub fn is_automated(&self) -> bool {
+        self.roles.iter().any(|role| reviewer_of(role).is_some())
+    }
 }
 
 /// The body of another entry about an approval.

@@ -2,6 +2,7 @@
 
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
+use assent_ledger::subject::reviewer_of;
 use serde::{Deserialize, Serialize};
 
 use crate::approval::{Approval, Vote};
@@ -156,10 +157,16 @@ impl Call {
 
     /// Adds a vote to its approval.
     pub(crate) fn add_vote(&mut self, entry: &EntryView<'_>, ballot: Ballot) {
-        let Ballot { action, approval, approver, codes, counted, required, status, votes, .. } = ballot;
+        let Ballot { action, approval, approver, codes, counted, required, roles, status, votes, .. } = ballot;
         if let Some(approval) = self.approvals.iter_mut().rfind(|known| known.id == approval) {
             if counted {
                 (approval.agreed, approval.required) = (votes, required);
+            }
+            // If the request was not read, only its votes name its reviewers.
+            for role in roles {
+                if counted && reviewer_of(&role).is_some() && !approval.roles.contains(&role) {
+                    approval.roles.push(role);
+                }
             }
             let (seq, time, payloads) = (entry.seq.0, entry.time, PayloadRef::of(entry));
             approval.add(Vote { seq, time, approver, action, counted, status, codes, payloads });

@@ -20,6 +20,7 @@ mod search;
 mod state;
 mod tracker;
 mod void;
+mod votes;
 
 pub use approval::{Approval, Vote};
 pub use body::Body;
@@ -34,3 +35,4 @@ pub use reference::{PayloadRef, Position};
 pub use search::{Occurrence, SearchError, TextSearch};
 pub use state::{CallState, Expiry};
 pub use tracker::CallTracker;
+pub use votes::Validity;

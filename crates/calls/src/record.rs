@@ -6,7 +6,7 @@ use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use serde::{Deserialize, Serialize};
 
-use crate::approval::Approval;
+use crate::approval::{Approval, Vote};
 use crate::body::{ApprovalRequest, Ballot, Continuation, Execution};
 use crate::call::Call;
 use crate::decision::Decision;
@@ -15,6 +15,7 @@ use crate::limits::{
 };
 use crate::reference::{PayloadRef, Position};
 use crate::state::{CallState, Expiry};
+use crate::votes::{Validity, VoteMarks};
 
 /// A call and its state. It dereferences to the [`Call`] with its decision, votes and payloads.
 ///
@@ -51,6 +52,8 @@ pub struct CallRecord {
     pub(crate) rests_on_grant: bool,
     /// The state and deadline to which it returns if its run's restriction is lifted.
     pub(crate) unrestricted: Option<(CallState, Option<Time>)>,
+    #[serde(default)]
+    pub(crate) marks: VoteMarks,
 }
 
 impl Deref for CallRecord {
@@ -105,21 +108,28 @@ impl CallRecord {
         self.payload("end_user")
     }
 
-    /// The approval that was granted for it and not withdrawn.
+    /// The approval that was granted for it, unless it was withdrawn or too few of its votes remained.
     pub fn granted_approval(&self) -> Option<&Approval> {
         let is_granted = |approval: &&Approval| match approval.votes.iter().rfind(|vote| vote.counted) {
             Some(vote) => vote.status == "used",
             None => self.decision.effects.approved_by.as_ref() == Some(&approval.id),
         };
-        self.approval().filter(is_granted)
+        self.approval().filter(is_granted).filter(|approval| self.marks.void_grant.as_ref() != Some(&approval.id))
     }
 
-    /// The people who granted that approval; see [`Approval::approvers`].
+    /// The people whose votes for that approval are [valid](Validity::Valid).
     pub fn approvers(&self) -> Vec<&str> {
-        self.granted_approval().map(Approval::approvers).unwrap_or_default()
+        let votes = self.granted_approval().into_iter().flat_map(|approval| self.agreements(approval));
+        votes.filter(|vote| self.validity(vote) == Validity::Valid).map(|vote| vote.approver.as_str()).collect()
     }
 
-    /// The kernel's count of those people. It can be too low if the call [is partial](Call::is_partial).
+    /// Whether an automated reviewer granted that approval without any person.
+    pub fn is_only_reviewed(&self) -> bool {
+        let is_review = |vote: &Vote| vote.agrees() && self.is_automated(vote);
+        self.granted_approval().is_some_and(|approval| approval.agreed == 0 && approval.votes.iter().any(is_review))
+    }
+
+    /// The kernel's count of people when it granted that approval. It can be too low if the call [is partial](Call::is_partial).
     pub fn approver_count(&self) -> u32 {
         self.granted_approval().map_or(0, |approval| approval.agreed)
     }
@@ -245,6 +255,7 @@ impl CallRecord {
                 }
             }
         }
+        self.mark_votes(entry.seq.0, &ballot);
         self.call.add_vote(entry, ballot);
     }
 

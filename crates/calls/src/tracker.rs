@@ -124,7 +124,13 @@ impl CallTracker {
             }
             // For these reasons the call is decided again, and that decision follows.
             Body::ApprovalVoid(named) if matches!(named.reason.as_str(), "policy" | "votes") => {
-                self.change(Key::Id(named.approval), |call| call.start_by = None)
+                self.change(Key::Id(named.approval.clone()), |call| {
+                    call.start_by = None;
+                    if named.reason == "votes" && call.awaits(&named.approval) {
+                        call.void_votes(|_| true);
+                        call.marks.void_grant = Some(named.approval);
+                    }
+                })
             }
             Body::ApprovalVoid(named) => self.approval_ended(entry, &named.approval, Expiry::Void),
             Body::ApprovalExpired(named) => self.approval_ended(entry, &named.approval, Expiry::Unanswered),

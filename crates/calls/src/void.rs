@@ -2,6 +2,7 @@
 
 use assent_ledger::entry::EntryView;
 
+use crate::approval::Vote;
 use crate::body::Control;
 use crate::kind;
 use crate::record::CallRecord;
@@ -65,9 +66,24 @@ impl CallRecord {
         }
     }
 
-    /// The call after an entry that can void it; `None` if it is unaffected.
+    /// The call after an entry that voids votes which the kernel has yet to rely on: a restore, or one that stops their voter.
+    fn without_votes(&self, entry: &EntryView<'_>, control: &Control) -> Option<CallRecord> {
+        let is_void = |vote: &Vote| match entry.kind {
+            kind::LEDGER_RESTORED => true,
+            _ if self.tenant != entry.tenant => false,
+            kind::PRINCIPAL_DISABLED => vote.approver == control.subject,
+            kind::KILL_SWITCH_SET => control.engaged && control.target == "agent" && vote.approver == control.name,
+            _ => false,
+        };
+        let approval = self.approval().filter(|_| matches!(self.state, CallState::Waiting | CallState::Approved))?;
+        let mut call = approval.votes.iter().any(is_void).then(|| self.clone())?;
+        call.void_votes(is_void);
+        (call != *self).then_some(call)
+    }
+
+    /// The call after an entry that can void it or its votes; `None` if it is unaffected.
     pub(crate) fn after(&self, entry: &EntryView<'_>, control: &Control) -> Option<CallRecord> {
-        let loss = self.loss(entry, control)?;
+        let Some(loss) = self.loss(entry, control) else { return self.without_votes(entry, control) };
         let mut call = self.clone();
         if let Some((state, until)) = call.unrestricted.filter(|_| loss != Loss::Approval) {
             call.enter(state, until);

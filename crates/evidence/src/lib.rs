@@ -4,11 +4,13 @@
 //! compares it with the page that it was given.
 //!
 //! Architecture Invariant: this crate is pure, and a released page format never changes, or existing directories would stop verifying. That
-//! covers `v1`, [`report`], and the rules in `scope`, `links` and `signatures`. Different wording, or another kind of page, is a new [`PageFormat`].
+//! covers `v1`, [`report`], and the rules in `scope`, `links`, `names`, `persons` and `signatures`. Different wording, or another kind of page, is a new [`PageFormat`].
 
 mod error;
 mod links;
 mod loss;
+mod names;
+mod persons;
 mod proven;
 mod record;
 pub mod report;
@@ -22,6 +24,7 @@ use std::collections::BTreeMap;
 pub use error::EvidenceError;
 pub use links::DecisionLinks;
 pub use loss::Loss;
+pub use names::VoterNames;
 pub use proven::{Proven, cosignature_claim, file_bytes_max, salts_file};
 pub use record::{Record, kind};
 pub use scope::{Completeness, Selector, Subject};

@@ -4,6 +4,7 @@ use assent_ledger::entry::{EntryError, EntryView, PayloadCommitment, PayloadView
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
 use assent_ledger::json::Value;
+use assent_ledger::subject::reviewer_of;
 
 /// Entry types, with the names under which this crate was released.
 pub mod kind {
@@ -125,6 +126,16 @@ impl Record {
     /// An integer field of the body; 0 if absent.
     pub(crate) fn number(&self, field: &str) -> u64 {
         self.body.get(field).and_then(Value::as_int).unwrap_or_default()
+    }
+
+    /// The automated reviewers that an approval request needs, or the one that cast a vote.
+    pub(crate) fn reviewers(&self) -> impl Iterator<Item = &str> {
+        items(self.body.get("roles")).iter().filter_map(|role| reviewer_of(role.as_str()?))
+    }
+
+    /// Whether it is an automated reviewer's vote.
+    pub(crate) fn is_automated(&self) -> bool {
+        self.kind == kind::VOTE && self.reviewers().next().is_some()
     }
 
     /// The position of the decision that a redemption or an outcome is about, unless the ledger rejected it.

@@ -7,6 +7,7 @@ use assent_ledger::ids::Time;
 
 use crate::error::EvidenceError;
 use crate::links::DecisionLinks;
+use crate::names::VoterNames;
 use crate::record::{Record, kind};
 use crate::statement::{PageFormat, Statement};
 
@@ -56,6 +57,8 @@ pub(crate) struct Scope<'a> {
     pub timeline: Vec<&'a Record>,
     /// Activations and sources of the bundles that made the selected decisions.
     pub policies: Vec<&'a Record>,
+    /// In `evidence/4`: the display names of the selected votes' voters.
+    pub names: VoterNames<'a>,
     /// The tenant's last entry before the period.
     pub before: Option<&'a Record>,
     /// The tenant's first entry after the period.
@@ -124,17 +127,21 @@ impl<'a> Scope<'a> {
         let payloads: BTreeSet<Hash> = selected.iter().flat_map(|r| &r.payloads).map(|p| p.commitment).collect();
         let decisions = selected.iter().filter(|record| record.kind == kind::DECISION);
         let bundles: BTreeSet<Hash> = decisions.filter_map(|record| record.hash("bundle")).collect();
-        let mut scope = Scope { timeline: Vec::new(), policies: Vec::new(), before, after, completeness };
+        let names =
+            VoterNames::new(records, selected.iter().copied().filter(|_| statement.format == PageFormat::EvidenceV4));
+        let mut scope = Scope { timeline: Vec::new(), policies: Vec::new(), names, before, after, completeness };
         for record in records {
             let refers = |field: &str, known: &BTreeSet<Hash>| record.hash(field).is_some_and(|h| known.contains(&h));
             let is_policy = [kind::ACTIVATED, kind::OFFERED].contains(&&*record.kind) && refers("bundle", &bundles);
-            let is_key_history = shows_keys && record.kind == kind::SIGNERS;
+            let is_about_voters = (shows_keys && record.kind == kind::SIGNERS) || scope.names.needs(record);
             if is_policy {
                 scope.policies.push(record);
             }
             if positions.contains(&record.seq) || (record.kind == kind::ERASED && refers("commitment", &payloads)) {
                 scope.timeline.push(record);
-            } else if !is_policy && !is_key_history && !before.iter().chain(&after).any(|bound| bound.seq == record.seq)
+            } else if !is_policy
+                && !is_about_voters
+                && !before.iter().chain(&after).any(|bound| bound.seq == record.seq)
             {
                 return Err(EvidenceError::OutOfScope { seq: record.seq, scope: selector.noun() });
             }

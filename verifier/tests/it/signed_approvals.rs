@@ -172,6 +172,38 @@ fn a_quorum_cannot_forge_an_approval() {
 }
 
 #[test]
+fn a_quorum_counts_linked_subjects_once_and_no_disabled_voter() {
+    let subject = |name: &str| Value::map([("subject", Value::str(name))]);
+    let link = |one, other: &str| (kind::PERSON_LINKED, subject(one).with("other", other));
+    let sign_in = (kind::CREDENTIAL_EXCHANGED, subject("ada").with("linked", Value::list([Value::str("ben")])));
+    let unlink = |name| (kind::PERSON_UNLINKED, subject(name));
+    let (disable, enable) = ((kind::PRINCIPAL_DISABLED, subject("ada")), (kind::PRINCIPAL_ENABLED, subject("ada")));
+    let genuine = sample("period").proven().records;
+    // Before the tenant's first key, and between the signed votes of `ada` and `ben`.
+    let (first, between) = (0, find(&genuine, kind::SIGNATURE, 0) + 1);
+    for (at, changes, verdict) in [
+        (first, vec![link("ada", "ben")], Verdict::Invalid),
+        (first, vec![sign_in], Verdict::Invalid),
+        (between, vec![link("ada", "x"), link("x", "ben"), unlink("x")], Verdict::Invalid),
+        (first, vec![link("ada", "ben"), unlink("ben"), link("ada", "x")], Verdict::Valid),
+        (first, vec![disable.clone()], Verdict::Invalid),
+        (first, vec![disable.clone(), enable.clone()], Verdict::Valid),
+        (between, vec![disable.clone(), enable], Verdict::Invalid),
+        (genuine.len() - 1, vec![disable], Verdict::Valid),
+    ] {
+        let (mut records, described) = (genuine.clone(), format!("{changes:?}"));
+        records[at..].iter_mut().for_each(|record| record.seq += changes.len() as u64);
+        for (offset, (kind, body)) in changes.into_iter().enumerate() {
+            let seq = genuine[at].seq + offset as u64;
+            records.insert(at + offset, Record { seq, kind: kind.to_owned(), body, ..genuine[at].clone() });
+        }
+        let report = verify_sealed(&records, &[]);
+        let found = (report.verdict, report.to_text().contains("fewer signed votes"));
+        assert_eq!(found, (verdict, verdict == Verdict::Invalid), "{described}: {}", report.to_text());
+    }
+}
+
+#[test]
 fn a_signed_approval_cannot_be_used_after_its_withdrawal() {
     let mut records = Sample::load("lifecycle", "period").proven().records;
     assert_eq!(verify_sealed(&records, &[]).verdict, Verdict::Valid);

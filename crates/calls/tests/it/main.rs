@@ -5,3 +5,4 @@
 mod conditions;
 mod searches;
 mod tracking;
+mod votes;

@@ -7,7 +7,7 @@ use assent_ledger::ids::Time;
 use serde_json::{Value, json};
 
 /// An entry's time in seconds, type and body.
-type Row = (u64, &'static str, Value);
+pub type Row = (u64, &'static str, Value);
 
 fn micros(seconds: u64) -> String {
     (seconds * 1_000_000).to_string()
@@ -33,7 +33,7 @@ fn apply(tracker: &mut CallTracker, seq: u64, row: &Row) -> Vec<CallRecord> {
 }
 
 /// Each call once. The tracker is stored and resumed before every entry.
-fn fold(rows: &[Row], from: u64) -> Vec<CallRecord> {
+pub fn fold(rows: &[Row], from: u64) -> Vec<CallRecord> {
     let (mut tracker, mut calls) = (CallTracker::at(from), Vec::new());
     for seq in from..rows.len() as u64 {
         let stored = serde_json::to_string(&tracker.open().collect::<Vec<_>>()).unwrap();
@@ -46,7 +46,7 @@ fn fold(rows: &[Row], from: u64) -> Vec<CallRecord> {
     calls
 }
 
-fn decision(at: u64, verdict: &str, mut effects: Value) -> Row {
+pub fn decision(at: u64, verdict: &str, mut effects: Value) -> Row {
     if verdict == "allow" {
         effects["token_expires"] = micros(at + 300).into();
     }
@@ -61,7 +61,7 @@ fn request(at: u64, id: &str) -> Row {
     (at, "assent.approval.requested", json!({"approval": id, "expires": micros(at + 3_600), "required": 2}))
 }
 
-fn vote(at: u64, (approver, action): (&str, &str), counted: bool, (status, votes): (&str, u32)) -> Row {
+pub fn vote(at: u64, (approver, action): (&str, &str), counted: bool, (status, votes): (&str, u32)) -> Row {
     let body = json!({
         "action": action, "approval": "A", "approver": approver, "counted": counted, "required": 2, "status": status,
         "votes": votes,
@@ -73,7 +73,7 @@ fn execution(at: u64, kind: &'static str, decision: u64) -> Row {
     (at, kind, json!({"decision": decision.to_string(), "status": "success", "verdict": "allow"}))
 }
 
-fn waiting() -> Vec<Row> {
+pub fn waiting() -> Vec<Row> {
     vec![request(1, "A"), decision(1, "escalate", json!({"approval": "A"}))]
 }
 
@@ -167,7 +167,7 @@ fn history(state: CallState, binding: &str) -> Vec<Row> {
     rows
 }
 
-fn only(rows: &[Row]) -> CallRecord {
+pub fn only(rows: &[Row]) -> CallRecord {
     let mut calls = fold(rows, 0);
     assert_eq!(calls.len(), 1, "{calls:?}");
     calls.remove(0)

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use assent_ledger::ids::Time;
 
 use super::limits::LISTED_ROWS_MAX;
-use crate::record::{Record, kind};
+use crate::record::{Record, items, kind};
 
 pub const SWITCH_ENGAGED: &str = "Kill switch engaged";
 pub const QUARANTINED: &str = "Run quarantined";
@@ -62,7 +62,10 @@ pub struct Changes {
 }
 
 impl Changes {
-    pub fn add(&mut self, record: &Record) {
+    pub fn add(&mut self, record: &Record, is_v2: bool) {
+        if let Some((title, fields)) = people_change(record).filter(|_| is_v2) {
+            return self.access.add(record, title, fields);
+        }
         let Changes { policy, access, switches, runs, erasures, retention } = self;
         let settings = ["require_attested", "opened_runs"];
         let (log, title, fields): (_, _, &[&'static str]) = match record.kind.as_str() {
@@ -109,6 +112,24 @@ impl Changes {
         };
         log.add(record, title, fields);
     }
+}
+
+/// The changes to people, owners and issuers that `report/2` adds.
+fn people_change(record: &Record) -> Option<(&'static str, &'static [&'static str])> {
+    Some(match record.kind.as_str() {
+        kind::PERSON_LINKED => ("Subjects linked", &["subject", "other"]),
+        kind::PERSON_UNLINKED => ("Subject unlinked", &["subject"]),
+        kind::PERSON_NAMED => ("Display name set", &["subject"]),
+        kind::CREDENTIAL_EXCHANGED if !items(record.body.get("linked")).is_empty() => {
+            ("Subjects linked by a sign-in", &["subject", "linked"])
+        }
+        kind::PRINCIPAL_OWNER_SET if record.text("owner").is_empty() => ("Owner removed", &["subject"]),
+        kind::PRINCIPAL_OWNER_SET => ("Owner changed", &["subject", "owner"]),
+        kind::ISSUER_SET => {
+            ("Issuer trusted", &["name", "url", "subjects", "roles", "policy_roles", "link_by_email", "previous_urls"])
+        }
+        _ => return None,
+    })
 }
 
 fn mode_title(record: &Record) -> &'static str {

@@ -18,13 +18,15 @@ pub struct Discards {
 }
 
 impl Discards {
-    pub fn add(&mut self, record: &Record, is_within: bool) {
+    pub fn add(&mut self, record: &Record, is_within: bool, is_v2: bool) {
         let (approval, is_vote) = (record.text("approval"), record.kind == kind::VOTE);
         if is_vote && record.flag("counted") && matches!(record.text("action"), "approve" | "modify") {
             let votes = record.number("votes");
             let earlier = self.pending.insert(approval.to_owned(), votes).unwrap_or_default();
             if is_within {
-                self.count += earlier.saturating_add(1).saturating_sub(votes);
+                // The kernel counts only people.
+                let added = u64::from(!(is_v2 && record.is_automated()));
+                self.count += earlier.saturating_add(added).saturating_sub(votes);
             }
         }
         let has_lapsed = matches!(record.kind.as_str(), kind::APPROVAL_EXPIRED | kind::APPROVAL_VOID);

@@ -12,7 +12,7 @@ use super::ranking::{Ranking, Totals};
 use crate::record::{Record, items, kind};
 
 /// The number of calls in each [`Column`].
-pub type CallCounts = [u64; 6];
+pub type CallCounts = [u64; 7];
 
 /// The mutually exclusive classes of a call's latest decision.
 #[derive(Debug, Clone, Copy)]
@@ -23,6 +23,8 @@ pub enum Column {
     Unenforced,
     NotApproved,
     Denied,
+    /// Only in `report/2` and `evidence/4`: approved by an automated reviewer, and by no person.
+    Reviewed,
 }
 
 impl Column {
@@ -43,6 +45,7 @@ impl Column {
         match (record.state, Column::of(record)) {
             (CallState::Refused, _) => Column::NotApproved,
             (CallState::Denied, column) | (_, column @ Column::Unenforced) => column,
+            _ if record.is_only_reviewed() => Column::Reviewed,
             _ if record.granted_approval().is_some() => Column::Approved,
             (_, column) => column,
         }
@@ -118,6 +121,8 @@ pub struct Figures {
     pub by_agent_and_tool: Ranking<CallCounts>,
     pub by_policy: Ranking<CallCounts>,
     pub votes: Ranking<Votes>,
+    /// In `report/2`: the votes of automated reviewers, which are in no other figure of oversight.
+    pub reviews: Ranking<Votes>,
     pub discards: Discards,
     /// Counted approvals by approver and by the roles in which they were given.
     pub roles: Ranking<[u64; 1]>,
@@ -165,7 +170,7 @@ impl Figures {
             kind::ERASED => self.erasers.add(&[record.actor.as_deref().unwrap_or_default()], &[1]),
             _ => {}
         }
-        self.changes.add(record);
+        self.changes.add(record, self.is_v2);
     }
 
     fn add_vote(&mut self, record: &Record, calls: &[Counted]) {
@@ -187,6 +192,9 @@ impl Figures {
             micros_min: micros,
             micros_max: micros,
         };
+        if self.is_v2 && record.is_automated() {
+            return self.reviews.add(&[record.text("approver")], &votes);
+        }
         self.votes.add(&[record.text("approver")], &votes);
         for role in items(record.body.get("roles")).iter().filter_map(|role| role.as_str()) {
             self.roles.add(&[record.text("approver"), role], &[1]);

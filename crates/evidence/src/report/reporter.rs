@@ -123,7 +123,7 @@ impl Reporter {
         calls.iter().filter(|counted| counted.call.is_closed).for_each(|call| self.count(call));
         let record = Record::of(entry, leaf).map_err(|error| EvidenceError::file(path, error))?;
         let redeemed = record.accepted_decision().filter(|_| record.kind == kind::REDEMPTION);
-        self.figures.discards.add(&record, is_within);
+        self.figures.discards.add(&record, is_within, self.figures.is_v2);
         if is_within {
             self.figures.add_entry(&record, &calls);
             if let Some(decision) = redeemed {

@@ -6,6 +6,7 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
 use assent_ledger::signing::{Signers, VoteSigned, VoteStatement};
 
+use super::voters::Voters;
 use crate::record::{Record, items};
 
 /// The reason code `SIGNATURES_REQUIRED`.
@@ -21,6 +22,7 @@ pub(super) struct Approvals {
     /// The approval of each allowed decision that needed signatures, by the decision's position.
     decisions: BTreeMap<u64, String>,
     vote: Option<CountedVote>,
+    pub voters: Voters,
 }
 
 /// The last entry, if it is a vote that counted.
@@ -147,10 +149,11 @@ impl Approvals {
         }
         let is_same = approval.call == call_of(record) && approval.bundle == record.hash("bundle");
         require(is_same, "the call or its policy is not the one that approvers signed")?;
-        let keys =
-            approval.in_favour.iter().filter_map(|(seq, key)| signers.key(key).ok().filter(|it| it.entry.0 < *seq));
-        let people: BTreeSet<&String> = keys.map(|enrolled| &enrolled.key.subject).collect();
-        require(people.len() as u64 >= approval.required, "the call is allowed with fewer signed votes than required")?;
+        let votes = approval.in_favour.iter().filter_map(|(seq, key)| {
+            Some((*seq, signers.key(key).ok().filter(|it| it.entry.0 < *seq)?.key.subject.as_str()))
+        });
+        let is_enough = self.voters.count(votes) >= approval.required;
+        require(is_enough, "the call is allowed with fewer signed votes than required")?;
         approval.decisions.push(record.seq);
         self.decisions.insert(record.seq, id.to_owned());
         Ok(())

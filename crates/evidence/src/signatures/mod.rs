@@ -4,6 +4,7 @@
 
 mod approvals;
 pub(crate) mod content;
+mod voters;
 
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
@@ -80,6 +81,15 @@ impl SignatureAudit {
         matches!(kind, kind::SIGNERS_DEMAND | SignersChanged::KIND | VoteSigned::KIND)
     }
 
+    /// Whether an entry links, unlinks, disables or enables subjects. An audit also takes those from before its beginning.
+    pub fn changes_voters(view: &EntryView<'_>) -> bool {
+        match view.kind {
+            kind::CREDENTIAL_EXCHANGED => view.body.contains("\"linked\""),
+            kind::PERSON_LINKED | kind::PERSON_UNLINKED | kind::PRINCIPAL_DISABLED | kind::PRINCIPAL_ENABLED => true,
+            _ => false,
+        }
+    }
+
     /// Continues as the audit of an excerpt, because the tenant's next entries have expired. Only the keys remain known.
     pub fn skip_entries(&mut self) {
         (self.is_whole, self.approvals) = (false, Approvals::default());
@@ -110,7 +120,7 @@ impl SignatureAudit {
             | kind::APPROVAL_REQUESTED
             | kind::BUNDLE_RUNTIME
             | kind::TENANT_CONFIGURED => true,
-            other => SignatureAudit::begins_with(other),
+            other => SignatureAudit::begins_with(other) || SignatureAudit::changes_voters(view),
         };
         if !is_relevant {
             return self.settle();
@@ -136,6 +146,7 @@ impl SignatureAudit {
     fn check(&mut self, record: &Record) -> Result<(), String> {
         let environment = record.text("environment");
         let hash = |field| record.hash(field).unwrap_or_default();
+        self.approvals.voters.add(record);
         match record.kind.as_str() {
             SignersChanged::KIND => self.changed(record)?,
             // The vote before an invalid signature is not also reported as unsigned.

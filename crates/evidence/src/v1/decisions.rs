@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use assent_calls::{CallRecord, CallState, CallTracker, Tracker};
+use assent_calls::{CallRecord, CallState, CallTracker, Tracker, Validity};
 use assent_ledger::entry::EntryView;
 
 use crate::record::{Record, kind};
@@ -18,8 +18,12 @@ pub struct Decisions<'a> {
     pub states: Option<BTreeMap<u64, CallRecord>>,
     /// In `evidence/4`: the positions of the votes that withdrew a granted approval.
     pub withdrawals: BTreeSet<u64>,
+    /// In `evidence/4`, by position: the votes that stopped counting or may have, each with the entry that shows it.
+    pub discarded: BTreeMap<u64, (Validity, u64)>,
     /// The approvals in which an approver changed the arguments.
     modified: BTreeSet<&'a str>,
+    /// The approvals that need an automated reviewer and no person.
+    only_reviewed: BTreeSet<&'a str>,
 }
 
 impl<'a> Decisions<'a> {
@@ -27,13 +31,17 @@ impl<'a> Decisions<'a> {
         let is_v1 = format == PageFormat::EvidenceV1;
         let of_kind = |kind: &'static str| timeline.iter().copied().filter(move |record| record.kind == kind);
         let changes = of_kind(kind::VOTE).filter(|vote| vote.flag("counted") && vote.text("action") == "modify");
+        let reviews = of_kind(kind::APPROVAL_REQUESTED)
+            .filter(|request| request.number("required") == 0 && request.reviewers().next().is_some());
         let mut decisions = Decisions {
             is_v1,
             positions: of_kind(kind::DECISION).map(|record| (record.event_id.as_str(), record.seq)).collect(),
             superseded: BTreeMap::new(),
             states: None,
             withdrawals: BTreeSet::new(),
+            discarded: BTreeMap::new(),
             modified: changes.map(|vote| vote.text("approval")).collect(),
+            only_reviewed: reviews.map(|request| request.text("approval")).collect(),
         };
         match format {
             PageFormat::EvidenceV1 => {}
@@ -58,6 +66,7 @@ impl<'a> Decisions<'a> {
                 if call.resumptions == 0 && *row != call.seq {
                     self.superseded.insert(std::mem::replace(row, call.seq), call.seq);
                 }
+                self.note_discards(&call);
                 states.insert(*row, call);
             }
             // A decision that ran is never left out of the summary.
@@ -66,6 +75,17 @@ impl<'a> Decisions<'a> {
             }
         }
         self.states = Some(states);
+    }
+
+    fn note_discards(&mut self, call: &CallRecord) {
+        for vote in call.votes() {
+            let validity = call.validity(vote);
+            if validity == Validity::Valid {
+                self.discarded.remove(&vote.seq);
+            } else if self.discarded.get(&vote.seq).is_none_or(|(known, _)| *known != validity) {
+                self.discarded.insert(vote.seq, (validity, call.last_seq));
+            }
+        }
     }
 
     /// The last decision about each call. `evidence/1` counts a call again each time that the agent repeats it.
@@ -92,8 +112,17 @@ impl<'a> Decisions<'a> {
         self.states.as_ref()?.get(&record.seq)
     }
 
+    /// The texts of a decision's reason codes that depend on its call.
+    pub fn reasons(&self, record: &Record) -> Vec<(u64, &'static str)> {
+        const APPROVAL_REQUIRED: u64 = 800;
+        const ARGUMENTS_REPLACED: u64 = 850;
+        let needs_no_person = self.states.is_some() && self.only_reviewed.contains(record.effect_text("approval"));
+        let review = needs_no_person.then_some((APPROVAL_REQUIRED, "The policy required an automated review"));
+        self.replacement(record).map(|text| (ARGUMENTS_REPLACED, text)).into_iter().chain(review).collect()
+    }
+
     /// Who replaced a decision's arguments, unless it can only have been the policy.
-    pub fn replacement(&self, record: &Record) -> Option<&'static str> {
+    fn replacement(&self, record: &Record) -> Option<&'static str> {
         let approval = record.effect("approved_by").filter(|_| !self.is_v1)?.as_str()?;
         Some(if self.modified.contains(approval) || record.has_payload("modified") {
             "An approver changed the call's arguments"

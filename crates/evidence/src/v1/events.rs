@@ -24,7 +24,7 @@ pub fn describe(record: &Record, decisions: &Decisions<'_>, facts: &mut Facts) -
         "dare.tool.request" => redemption(record, decisions, facts),
         "dare.tool.response" => outcome(record, decisions, facts),
         "assent.approval.requested" => approval_request(record, facts),
-        "dare.hitl.decision" => vote(record, facts),
+        "dare.hitl.decision" => vote(record, &field(record, "approver"), facts),
         "assent.approval.expired" => (BAD, format!("Approval request {} expired.", field(record, "approval"))),
         "assent.approval.void" => {
             facts.add("Cause", field(record, "reason"));
@@ -95,9 +95,7 @@ fn strings(list: Option<&Value>) -> String {
 }
 
 fn decision(record: &Record, decisions: &Decisions<'_>, facts: &mut Facts) -> Headline {
-    facts
-        .add("Reason", reasons::with_replacement(record, decisions.replacement(record)))
-        .add("Deciding rule", rules(record));
+    facts.add("Reason", reasons::with_texts(record, &decisions.reasons(record))).add("Deciding rule", rules(record));
     if let Some(bundle) = record.hash("bundle") {
         let link = format!("<a href=\"#policy-{bundle}\">{}</a>", value(short_version(&bundle.to_string())));
         facts.add("Policy version", format!("{link} in environment {}", field(record, "environment")));
@@ -208,8 +206,9 @@ fn approval_request(record: &Record, facts: &mut Facts) -> Headline {
     )
 }
 
-fn vote(record: &Record, facts: &mut Facts) -> Headline {
-    let (approver, counted) = (field(record, "approver"), record.flag("counted"));
+/// `approver` is the voter in HTML.
+pub fn vote(record: &Record, approver: &str, facts: &mut Facts) -> Headline {
+    let counted = record.flag("counted");
     let has_conditions = !items(record.body.get("conditions")).is_empty() || record.has_payload("conditions");
     let headline = match (record.text("action"), counted) {
         ("approve", true) if has_conditions => (PEOPLE, "approved, with conditions."),

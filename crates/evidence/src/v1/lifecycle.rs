@@ -5,16 +5,22 @@ use assent_calls::{CallRecord, CallState, Expiry};
 use super::decisions::Decisions;
 use super::events::{self, Headline, PEOPLE, caller};
 use super::html::{Facts, value};
+use super::people::{self, Voters};
 use crate::record::{Record, items, kind};
 use crate::report::Column;
 
 /// Like [`events::describe`], with the entries of kernel version 13.
-pub fn describe(record: &Record, decisions: &Decisions<'_>, facts: &mut Facts) -> Headline {
+pub fn describe(record: &Record, decisions: &Decisions<'_>, voters: &Voters, facts: &mut Facts) -> Headline {
     if record.kind == kind::APPROVAL_ANSWERED {
         facts.add("Approval ID", value(record.text("approval")));
         return (PEOPLE, format!("{} answered an approver&#39;s question.", caller(record)));
     }
-    let (class, sentence) = events::describe(record, decisions, facts);
+    let (class, sentence) = match record.kind.as_str() {
+        kind::VOTE => events::vote(record, &voters.label(record), facts),
+        _ => events::describe(record, decisions, facts),
+    };
+    let sentence = people::sentence(record).unwrap_or(sentence);
+    voters.add_facts(record, facts);
     for code in items(record.body.get("codes")) {
         match code.as_int() {
             Some(211) => facts.add("Code 211", "Too many of the agent&#39;s calls were waiting for approval"),
@@ -31,11 +37,11 @@ pub fn describe(record: &Record, decisions: &Decisions<'_>, facts: &mut Facts) -
             format!("Executor {} suspended the call to {tool}.", value(record.text("redeemer")))
         }
         kind::VOTE if decisions.withdrawals.contains(&record.seq) => {
-            format!("{} withdrew the approval before the call started.", value(record.text("approver")))
+            format!("{} withdrew the approval before the call started.", voters.label(record))
         }
         kind::VOTE => {
             facts.add("Call must start by", record.body.get("expires").and_then(events::expiry).unwrap_or_default());
-            sentence
+            sentence + &decisions.discarded.get(&record.seq).map(people::discard).unwrap_or_default()
         }
         kind::APPROVAL_REQUESTED => {
             let binding = match record.text("binding") {
@@ -55,6 +61,7 @@ pub fn describe(record: &Record, decisions: &Decisions<'_>, facts: &mut Facts) -
 pub fn label(role: &str) -> Option<&'static str> {
     match role {
         "end_user" => Some("The end user, as stated by the caller"),
+        "name" => Some("Display name"),
         "question" => Some("The approver&#39;s question"),
         "answer" => Some("The agent&#39;s answer"),
         _ => None,
@@ -65,6 +72,7 @@ pub fn label(role: &str) -> Option<&'static str> {
 pub fn voted_class(call: &CallRecord) -> Option<&'static str> {
     match (Column::of_record(call), Column::of(call)) {
         (Column::Approved, Column::NotApproved | Column::Denied) => Some("approved"),
+        (Column::Reviewed, _) => Some("approved by an automated reviewer only"),
         (Column::NotApproved, _) => Some("held for approval"),
         _ => None,
     }
@@ -80,6 +88,7 @@ pub fn afterwards(call: &CallRecord) -> Option<&'static str> {
         (CallState::Failure, _) => "reported as failed",
         (CallState::NotObserved, _) => "passed on; result not observed",
         (CallState::Unknown, _) => "result unknown",
+        (CallState::Refused, _) if is_refused_by_reviewer(call) => "refused by an automated reviewer",
         (CallState::Refused, _) => "refused by an approver",
         (_, Some(_)) if call.has_started() => "suspended and never resumed",
         (_, Some(Expiry::Unanswered)) => "approval request expired",
@@ -87,4 +96,8 @@ pub fn afterwards(call: &CallRecord) -> Option<&'static str> {
         (_, Some(Expiry::Void)) => "became void",
         _ => return None,
     })
+}
+
+fn is_refused_by_reviewer(call: &CallRecord) -> bool {
+    call.votes().filter(|vote| vote.counted).last().is_some_and(|vote| call.is_automated(vote))
 }

@@ -9,6 +9,7 @@ pub mod html;
 mod json;
 mod lifecycle;
 mod payloads;
+mod people;
 mod reasons;
 mod signatures;
 mod style;
@@ -22,6 +23,7 @@ use assent_ledger::hash::Hash;
 use self::decisions::Decisions;
 use self::html::{Facts, block, entry_link, escape, time, value};
 use self::payloads::{Payloads, Presence};
+use self::people::Voters;
 use self::signatures::Signatures;
 use crate::error::EvidenceError;
 use crate::loss::Loss;
@@ -41,7 +43,10 @@ pub fn render(proven: &Proven, statement: &Statement, losses: &[Loss]) -> Result
         if shows_keys { Signatures::verify(proven, &selector.tenant, &scope)? } else { Signatures::default() };
     let shown = scope.timeline.iter().chain(&scope.policies);
     let commitments: BTreeSet<Hash> = shown.flat_map(|record| &record.payloads).map(|p| p.commitment).collect();
-    if let Some(other) = proven.payloads.keys().find(|commitment| !commitments.contains(commitment)) {
+    // An absent name is not missing content: the page identifies the voter without it.
+    let names: BTreeSet<Hash> =
+        scope.names.entries().flat_map(|record| &record.payloads).map(|p| p.commitment).collect();
+    if let Some(other) = proven.payloads.keys().find(|it| !commitments.contains(it) && !names.contains(it)) {
         return Err(EvidenceError::file(&format!("{PAYLOADS}/{other}"), "its entry is outside the stated period"));
     }
     let payloads = Payloads::new(&proven.payloads, &scope.timeline, is_v4);
@@ -63,7 +68,8 @@ pub fn render(proven: &Proven, statement: &Statement, losses: &[Loss]) -> Result
     if scope.timeline.is_empty() && losses.is_empty() {
         page.html.push_str("<p>The ledger recorded nothing for this tenant in this period.</p>\n");
     }
-    page.html.extend(scope.timeline.iter().map(|record| entry(record, selector, &decisions, &payloads, &signatures)));
+    let voters = Voters::new(&scope.names, &scope.timeline, &payloads);
+    page.html.extend(scope.timeline.iter().map(|it| entry(it, selector, &decisions, &voters, &payloads, &signatures)));
     page.html.extend(shows_keys.then(|| signatures.keys_html(&selector.tenant)));
     page.html.push_str(&policies(&scope, &payloads));
     page.html.push_str(&closing::html(statement, &proven.checkpoint));
@@ -97,13 +103,14 @@ fn entry(
     record: &Record,
     selector: &Selector,
     decisions: &Decisions<'_>,
+    voters: &Voters,
     payloads: &Payloads<'_>,
     signatures: &Signatures,
 ) -> String {
     let mut facts = Facts::default();
     let (class, mut sentence) = match signatures.headline(record) {
         Some(sentence) => (events::PEOPLE, sentence),
-        None if decisions.states.is_some() => lifecycle::describe(record, decisions, &mut facts),
+        None if decisions.states.is_some() => lifecycle::describe(record, decisions, voters, &mut facts),
         None => events::describe(record, decisions, &mut facts),
     };
     signatures.add_facts(record, &mut facts);

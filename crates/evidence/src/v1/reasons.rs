@@ -5,14 +5,12 @@ use crate::record::{Record, items};
 
 /// An entry's reasons, one per line. A code that is newer than this format is shown by its number.
 pub fn html(record: &Record) -> String {
-    with_replacement(record, None)
+    with_texts(record, &[])
 }
 
-/// Like [`html`], with another text for replaced arguments.
-pub fn with_replacement(record: &Record, text: Option<&str>) -> String {
-    const ARGUMENTS_REPLACED: u64 = 850;
-    let replacement = text.map(|text| (ARGUMENTS_REPLACED, text));
-    let reason = |code: u64| match replacement.iter().chain(REASONS).find(|(known, _)| *known == code) {
+/// Like [`html`], with other texts for some codes.
+pub fn with_texts(record: &Record, texts: &[(u64, &str)]) -> String {
+    let reason = |code: u64| match texts.iter().chain(REASONS).find(|(known, _)| *known == code) {
         Some((_, text)) => format!("{} <small>(code {code})</small>", escape(text)),
         None => format!("Code {code}"),
     };

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use assent_calls::Validity;
+
 use super::decisions::Decisions;
 use super::events::{caller, is_unenforced, verdict};
 use super::html::{Facts, count, exact_time, time, value};
@@ -16,12 +18,16 @@ const ROWS_MAX: usize = 40;
 
 pub fn html(selector: &Selector, scope: &Scope<'_>, decisions: &Decisions<'_>, page: &Page, losses: &[Loss]) -> String {
     let calls = decisions.calls(&scope.timeline);
+    let (automated, others): (Vec<&Record>, Vec<&Record>) =
+        scope.timeline.iter().copied().partition(|record| decisions.states.is_some() && record.is_automated());
     let mut facts = Facts::default();
     facts
         .add("Period", period(selector))
         .add("Entries", entries(&scope.timeline))
         .add("Tool calls", call_totals(&calls, decisions))
-        .add("Approvers&#39; votes", votes(&scope.timeline, decisions.is_v1))
+        .add("Approvers&#39; votes", votes(&others, decisions.is_v1))
+        .add("Automated reviewers&#39; votes", votes(&automated, false))
+        .add("Votes that became void", discarded(decisions))
         .add("Missing content", missing(page));
     format!(
         "<h2>Summary</h2>\n{}{}{}",
@@ -76,6 +82,15 @@ fn votes(timeline: &[&Record], omits_questions: bool) -> String {
         (0, _) => String::new(),
         (all, 0) => all.to_string(),
         (all, void) => format!("{all}, of which <strong>{void} did not count</strong>"),
+    }
+}
+
+fn discarded(decisions: &Decisions<'_>) -> String {
+    let void = decisions.discarded.values().filter(|(validity, _)| *validity == Validity::Void).count();
+    match (void, decisions.discarded.len() - void) {
+        (0, 0) => String::new(),
+        (_, 0) => format!("<strong>{void}</strong>, marked below"),
+        (_, uncertain) => format!("<strong>{void} certainly and {uncertain} possibly</strong>, marked below"),
     }
 }
 

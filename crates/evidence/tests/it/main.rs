@@ -4,4 +4,5 @@
 mod assertions;
 mod chain;
 mod figures;
+mod names;
 mod syntax;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use assent_calls::CallTracker;
-use assent_evidence::{DecisionLinks, Record, Selector, Subject, kind};
+use assent_evidence::{DecisionLinks, Record, Selector, Subject, VoterNames, kind};
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
 use assent_sdk::TenantReader;
@@ -60,7 +60,8 @@ pub async fn select(entries: &TenantReader, selector: &Selector, with_policy: bo
     }
     let policies = policies(entries, &selected, with_policy).await?;
     let keys = key_history(entries, &selected).await?;
-    let all = selected.into_iter().chain(erasures).chain(policies).chain(keys);
+    let names = names(entries, &selected).await?;
+    let all = selected.into_iter().chain(erasures).chain(policies).chain(keys).chain(names);
     let shown = all.map(|record| (record.seq, record)).collect();
     Ok(Selection { shown, bounds: before.into_iter().chain(after).collect(), has_expired })
 }
@@ -131,6 +132,25 @@ async fn key_history(entries: &TenantReader, selected: &[Record]) -> Result<Vec<
     let is_needed = selected.iter().any(|record| [kind::VOTE, kind::SIGNERS].contains(&record.kind.as_str()));
     let Some(last) = selected.last().filter(|_| is_needed) else { return Ok(Vec::new()) };
     list(&entries.of_kind(kind::SIGNERS), |record| record.seq <= last.seq).await
+}
+
+/// The entries that give the selected votes their voters' display names.
+async fn names(entries: &TenantReader, selected: &[Record]) -> Result<Vec<Record>, ExportError> {
+    let votes = || selected.iter().filter(|record| record.kind == kind::VOTE);
+    let Some(last) = votes().next_back() else { return Ok(Vec::new()) };
+    let mut found = Vec::new();
+    for kind in [kind::PERSON_NAMED, kind::PERSON_LINKED, kind::PERSON_UNLINKED, kind::CREDENTIAL_EXCHANGED] {
+        // Few of these enter the directory, so its limit does not apply.
+        let mut listing = entries.of_kind(kind).entries().await?;
+        while let Some(record) = parse(listing.next().await?)?.filter(|record| record.seq < last.seq) {
+            found.extend((kind == kind::PERSON_NAMED || VoterNames::is_link(&record)).then_some(record));
+        }
+        // Without a name, no link matters.
+        if found.is_empty() {
+            break;
+        }
+    }
+    Ok(VoterNames::new(&found, votes()).entries().cloned().collect())
 }
 
 /// The activation behind each selected decision, and optionally the bundles' sources.

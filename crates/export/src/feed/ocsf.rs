@@ -16,6 +16,8 @@ pub use kinds::Severity;
 
 const SCHEMA_VERSION: &str = "1.8.0";
 const API_ACTIVITY: u32 = 6003;
+/// The user type of an automated reviewer: OCSF's "Other", with a caption.
+const REVIEWER: (u8, &str) = (99, "Automated reviewer");
 /// Body fields that a SIEM has no use for: the hash of a token, and the secret that links a tenant to its opaque id.
 const WITHHELD_FIELDS: [&str; 2] = ["token_hash", "blind"];
 
@@ -70,7 +72,7 @@ impl Event {
         });
         let parts = [
             classification(entry, &kind, &typed, &body),
-            parties(entry, &kind, &body),
+            parties(entry, &kind, &typed, &body),
             control(&assessment, &body, code_name),
             position,
         ];
@@ -124,6 +126,10 @@ fn classification(entry: &EntryView<'_>, kind: &Kind, typed: &Body, body: &Value
     let summary = match typed {
         Body::Outcome(outcome) if outcome.status == "suspended" && outcome.verdict == "allow" => "Tool call suspended",
         Body::Decision(_, continuation) if continuation.resumes.is_some() => "Tool call resumed",
+        Body::Vote(vote) if vote.is_automated() => "Automated reviewer voted",
+        _ if entry.kind == kind::CREDENTIAL_EXCHANGED && list(body, "/linked").next().is_some() => {
+            "Token exchanged for a credential, and subjects linked"
+        }
         _ => kind.summary,
     };
     let message = text(body, kind.resource.1).map_or(summary.to_owned(), |name| format!("{summary}: {name}"));
@@ -136,12 +142,14 @@ fn classification(entry: &EntryView<'_>, kind: &Kind, typed: &Body, body: &Value
 }
 
 /// The actor, the operation and its target. OCSF requires a source endpoint; the ledger has no addresses, so it names the actor.
-fn parties(entry: &EntryView<'_>, kind: &Kind, body: &Value) -> Value {
+fn parties(entry: &EntryView<'_>, kind: &Kind, typed: &Body, body: &Value) -> Value {
     let actor = entry.actor.as_deref();
+    let (user_type_id, user_type) =
+        matches!(typed, Body::Vote(vote) if vote.is_automated()).then_some(REVIEWER).unzip();
     let (resource_type, pointer) = kind.resource;
     json!({
         "actor": {
-            "user": {"name": actor}, "session": {"uid": entry.run_id},
+            "user": {"name": actor, "type_id": user_type_id, "type": user_type}, "session": {"uid": entry.run_id},
             "app_name": text(body, "/agent/name").or(actor.is_none().then_some("Assent")),
         },
         "src_endpoint": {"name": actor.unwrap_or(entry.origin), "instance_uid": text(body, "/agent/instance_id")},

@@ -1,7 +1,7 @@
 //! The sections on tool calls, votes and executions.
 
 use super::layout::{Table, figure, figures, name, note, nothing, ranked, section};
-use crate::report::figures::{CallCounts, Executions, Figures, Votes};
+use crate::report::figures::{CallCounts, Column, Executions, Figures, Votes};
 use crate::report::limits::LISTED_ROWS_MAX;
 use crate::report::ranking::{Ranking, Totals};
 use crate::report::wording::{counted, duration, number};
@@ -9,8 +9,14 @@ use crate::v1::html::time;
 
 pub fn call_table(labels: &[&str], ranking: &Ranking<CallCounts>) -> String {
     let columns = ["Calls", "Allowed", "Changed", "Approved", "Not enforced", "Not approved", "Denied"];
-    let cells = |counts: &CallCounts| [vec![format!("<b>{}</b>", number(counts.weight()))], figures(counts)].concat();
-    ranked(Table::new(labels, &columns), ranking, cells)
+    if Column::Reviewed.count(&ranking.total) > 0 {
+        return ranked(Table::new(labels, &[&columns[..], &["Automated"]].concat()), ranking, call_cells);
+    }
+    ranked(Table::new(labels, &columns), ranking, |[counts @ .., _]| call_cells(counts))
+}
+
+fn call_cells<const N: usize>(counts: &[u64; N]) -> Vec<String> {
+    [vec![format!("<b>{}</b>", number(counts.iter().sum()))], figures(counts)].concat()
 }
 
 pub fn calls(figures: &Figures) -> String {
@@ -31,6 +37,10 @@ pub fn calls(figures: &Figures) -> String {
             "Allowed after people approved it, with or without changes",
         )
     };
+    let automated = match Column::Reviewed.count(&figures.by_agent.total) {
+        0 => "",
+        _ => "<dt>Automated</dt><dd>Approved by an automated reviewer, and by no person.</dd>\n",
+    };
     format!(
         "{heading}<p>Each call is counted once, {counted}.</p>\n\
          <dl class=\"terms\">\n<dt>Allowed</dt><dd>Allowed by the policy as requested.</dd>\n\
@@ -38,7 +48,7 @@ pub fn calls(figures: &Figures) -> String {
          <dt>Approved</dt><dd>{approved}.</dd>\n\
          <dt>Not enforced</dt><dd>Allowed in observe mode; the policy would have denied, held or changed it.</dd>\n\
          <dt>Not approved</dt><dd>Held for approval, and refused, lapsed or still waiting.</dd>\n\
-         <dt>Denied</dt><dd>Denied by the policy or by the ledger&#39;s own checks.</dd>\n</dl>\n\
+         <dt>Denied</dt><dd>Denied by the policy or by the ledger&#39;s own checks.</dd>\n{automated}</dl>\n\
          <h3>By agent</h3>\n{}<h3>By tool</h3>\n{}<h3>By agent and tool</h3>\n{}",
         call_table(&["Agent"], &figures.by_agent),
         call_table(&["Tool"], &figures.by_tool),
@@ -50,18 +60,11 @@ pub fn oversight(all: &Figures) -> String {
     let references = ["EU AI Act Art. 14(4), 26(2)", "ISO/IEC 42001 A.6.2.6, A.9.4", "SOC 2 CC6.3"];
     let mut html = section("oversight", "Approvals by person", &references);
     if all.votes.names() == 0 {
-        return html + &nothing("No vote was cast.");
+        return html
+            + &nothing(if all.reviews.names() == 0 { "No vote was cast." } else { "No person voted." })
+            + &reviews(all);
     }
-    let columns = [
-        "Votes",
-        "Approved",
-        "With changes",
-        "Refused",
-        "Asked for details",
-        "Did not count when cast",
-        "Share agreed",
-    ];
-    html.push_str(&ranked(Table::new(&["Approver"], &columns), &all.votes, vote_cells));
+    html.push_str(&vote_table("Approver", &all.votes));
     html.push_str(&note(
         "The table shows each vote as it stood when it was cast. The share agreed is that of approvals, with or without changes, among \
          the approvals and refusals that counted then. A vote does not count if, for example, it is late, repeated, or cast by the \
@@ -85,7 +88,28 @@ pub fn oversight(all: &Figures) -> String {
         html.push_str("<h3>Roles in which people approved</h3>\n");
         html.push_str(&ranked(Table::new(&["Approver", "Role"], &["Votes"]), &all.roles, figures));
     }
-    html
+    html + &reviews(all)
+}
+
+fn reviews(all: &Figures) -> String {
+    if all.reviews.names() == 0 {
+        return String::new();
+    }
+    let text = "Programs cast these votes. They are not human oversight, and no assertion counts them as approvers.";
+    format!("<h3>Automated reviewers</h3>\n{}{}", vote_table("Reviewer", &all.reviews), note(text))
+}
+
+fn vote_table(voter: &str, votes: &Ranking<Votes>) -> String {
+    let columns = [
+        "Votes",
+        "Approved",
+        "With changes",
+        "Refused",
+        "Asked for details",
+        "Did not count when cast",
+        "Share agreed",
+    ];
+    ranked(Table::new(&[voter], &columns), votes, vote_cells)
 }
 
 fn vote_cells(votes: &Votes) -> Vec<String> {

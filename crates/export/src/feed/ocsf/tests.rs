@@ -112,6 +112,17 @@ fn the_action_is_what_was_enforced() {
 }
 
 #[test]
+fn a_reviewers_vote_is_marked_as_automated() {
+    for (role, message, user_type) in [
+        ("reviewer(screen)", "Automated reviewer voted: pay", Some("Automated reviewer")),
+        ("treasury", "Approver voted: pay", None),
+    ] {
+        let event = event(kind::VOTE, json!({"counted": true, "roles": [role], "status": "used", "tool": "pay"}), &[]);
+        assert_eq!((event.text("/message"), event.text("/actor/user/type")), (Some(message), user_type));
+    }
+}
+
+#[test]
 fn payloads_are_exact_and_the_largest_is_removed_first() {
     let text = "{\"n\": 12345678901234567890123, \"n\": \"\n\"}";
     let contents = [Content::Bytes(vec![0xff, 0]), Content::Bytes(text.into()), Content::Erased];

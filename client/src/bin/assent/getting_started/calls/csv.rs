@@ -2,7 +2,7 @@
 
 use assent_calls::{ArgumentPath, CallRecord};
 
-use super::display::{code_names, counted_votes};
+use super::display::{approvers, code_names, counted_votes, voter};
 use super::payloads::Content;
 use crate::terminal::csv::{self, text, value};
 use crate::terminal::output::{CliError, Out, plain_json};
@@ -65,7 +65,7 @@ pub fn print_row(
     end_user: &Content,
 ) -> Result<(), CliError> {
     let decision = &call.decision;
-    let votes = counted_votes(call).map(|vote| format!("{} {} {}", vote.approver, vote.action, vote.time));
+    let votes = counted_votes(call).map(|vote| format!("{} {} {}", voter(call, vote), vote.action, vote.time));
     let mut cells = vec![call.id.to_string(), call.time.to_string(), call.requested_at.to_string()];
     let texts: [&str; 15] = [
         &call.tenant,
@@ -80,7 +80,7 @@ pub fn print_row(
         &decision.effective,
         &decision.rules.shown.join(", "),
         &code_names(&decision.codes),
-        &call.approvers().join(", "),
+        &approvers(call, call.granted_approval()),
         &votes.collect::<Vec<_>>().join(", "),
         call.state.outcome_name(),
     ];

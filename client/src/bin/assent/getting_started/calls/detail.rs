@@ -7,7 +7,7 @@ use super::display::{self, code_names};
 use super::history::{CallId, History};
 use super::listing::{Layout, Listing};
 use super::payloads::{Content, REPLACEMENT, with_contents};
-use crate::terminal::lists::binding_text;
+use crate::terminal::approvals::binding_text;
 use crate::terminal::output::{CliError, fields, plain};
 
 /// Characters of a result in a list of calls.
@@ -115,14 +115,14 @@ fn facts(call: &CallRecord) -> Vec<(&'static str, String)> {
         pairs.push(("verified by", identity.issuer.clone()));
         pairs.extend(identity.claims.iter().map(|claim| ("claim", format!("{} = {}", claim.name, claim.value))));
     }
-    pairs.extend(call.votes().map(|vote| ("approver", vote_text(vote))));
+    pairs.extend(call.votes().map(|vote| ("approver", vote_text(call, vote))));
     pairs.extend([("outcome", call.state.outcome_name().to_owned()), ("duration", display::duration(call))]);
     pairs
 }
 
-fn vote_text(vote: &Vote) -> String {
+fn vote_text(call: &CallRecord, vote: &Vote) -> String {
     let ignored = if vote.counted { String::new() } else { format!(", did not count: {}", code_names(&vote.codes)) };
-    format!("{}: {} at {}{ignored}", vote.approver, vote.action, vote.time)
+    format!("{}: {} at {}{ignored}", display::voter(call, vote), vote.action, vote.time)
 }
 
 /// The command for a call that needs a person.

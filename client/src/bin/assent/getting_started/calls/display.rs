@@ -1,6 +1,6 @@
 //! A call's fields, for people and for machines.
 
-use assent_calls::{CallRecord, Decision, Vote};
+use assent_calls::{Approval, CallRecord, Decision, Validity, Vote};
 use serde_json::{Value, json};
 
 /// The subject, with the name that the agent gives itself.
@@ -34,11 +34,32 @@ pub fn counted_votes(call: &CallRecord) -> impl Iterator<Item = &Vote> {
     call.votes().filter(|vote| vote.counted)
 }
 
+/// The subject that cast a vote, marked if it is not a person or if the vote has stopped counting.
+pub fn voter(call: &CallRecord, vote: &Vote) -> String {
+    let validity = match call.validity(vote) {
+        Validity::Valid => "",
+        Validity::Void => " (void)",
+        _ => " (may be void)",
+    };
+    format!("{}{}{validity}", vote.approver, if call.is_automated(vote) { " (automated)" } else { "" })
+}
+
+/// The people who agree to one of a call's approvals.
+pub fn approvers(call: &CallRecord, approval: Option<&Approval>) -> String {
+    let votes = approval.into_iter().flat_map(|approval| call.agreements(approval));
+    votes.map(|vote| voter(call, vote)).collect::<Vec<_>>().join(", ")
+}
+
 /// The call for machines, without its payloads.
 pub fn to_json(call: &CallRecord) -> Value {
     let Decision { agent, codes, effective, effects, environment, rules, subject, tool, verdict, .. } = &call.decision;
     let codes: Vec<Value> = codes.iter().map(|code| json!({"number": code, "name": code_name(*code)})).collect();
-    let vote = |vote: &Vote| json!({"approver": vote.approver, "action": vote.action, "time": vote.time.to_string()});
+    let vote = |vote: &Vote| {
+        json!({
+            "approver": vote.approver, "action": vote.action, "time": vote.time.to_string(),
+            "automated": call.is_automated(vote), "validity": call.validity(vote),
+        })
+    };
     json!({
         "id": call.id.to_string(), "seq": call.seq.to_string(), "decision_id": call.decision_id,
         "time": call.time.to_string(), "requested_at": call.requested_at.to_string(), "tenant": call.tenant,

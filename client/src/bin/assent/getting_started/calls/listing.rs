@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use assent_calls::{Approval, CallRecord, CallState};
+use assent_calls::{CallRecord, CallState};
 use serde_json::value::RawValue;
 
 use super::csv::{self, ArgumentColumns};
@@ -128,7 +128,7 @@ fn row(call: &CallRecord, arguments: String, end_user: &str) -> Row {
     let time = call.requested_at.to_string();
     // The votes so far are shown only while the verdict is to wait for them. Another policy may allow the call without them.
     let is_held = call.decision.effects.approval.is_some() && call.state != CallState::Refused;
-    let approvers = call.approval().filter(|_| is_held).map_or_else(|| call.approvers(), Approval::approvers);
+    let approval = if is_held { call.approval() } else { call.granted_approval() };
     let cells = [
         call.id.to_string(),
         format!("{}Z", time.split('.').next().unwrap_or_default()),
@@ -138,7 +138,7 @@ fn row(call: &CallRecord, arguments: String, end_user: &str) -> Row {
         arguments,
         call.verdict(),
         call.cause(code_name),
-        approvers.join(", "),
+        display::approvers(call, approval),
         call.state.outcome_name().to_owned(),
         display::duration(call),
         end_user.to_owned(),
