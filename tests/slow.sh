@@ -12,7 +12,7 @@ set -euo pipefail
 SUITES=(
     'storage lifecycle'
     'alerts mixed-versions chaos image kubernetes'
-    'doors mcp-servers tracing siem agentdojo tau full-disk compat fuzz'
+    'doors mcp-servers tracing siem keycloak agentdojo tau full-disk compat fuzz'
     'frameworks-typescript frameworks-typescript-oldest frameworks-python frameworks-python-oldest packages keys'
 )
 if [[ $* == --list ]]; then
@@ -87,7 +87,7 @@ kubernetes() {
 }
 
 case $1 in
-    agentdojo | doors) "tests/$1/check.sh" "$target/$1" "$debug" ;;
+    agentdojo | doors | keycloak) "tests/$1/check.sh" "$target/$1" "$debug" ;;
     alerts)
         tests/kubernetes/first.sh "$first_image"
         tests/alerts/check.sh "$target/alerts" "$debug" "$first_image/target/debug"

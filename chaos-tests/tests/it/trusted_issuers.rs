@@ -3,7 +3,9 @@
 mod declared;
 mod people;
 mod provider;
+mod staff;
 mod svids;
+mod userinfo;
 
 use std::fs;
 use std::time::Duration;
@@ -25,6 +27,13 @@ fn deadline() -> Deadline {
     Deadline::after(CALL_MAX)
 }
 
+fn exchange_request(token: &str) -> v1::ExchangeTokenRequest {
+    let request_id = Client::request_id().unwrap();
+    let token_hash = sha256(&[request_id.as_bytes()]).0.to_vec().into();
+    let (tenant, identity_token) = (TENANT.into(), token.into());
+    v1::ExchangeTokenRequest { request_id, tenant, identity_token, token_hash, ..Default::default() }
+}
+
 /// Polls until a condition holds.
 async fn eventually(mut holds: impl AsyncFnMut() -> bool) {
     let deadline = Deadline::after(Duration::from_secs(60));
@@ -43,13 +52,17 @@ struct Rig {
 
 impl Rig {
     async fn start(name: &str, nodes: usize, settings: &str) -> Rig {
+        Rig::start_at(None, name, nodes, settings).await
+    }
+
+    async fn start_at(version: Option<u32>, name: &str, nodes: usize, settings: &str) -> Rig {
         let key = Key::rsa();
         let provider = Provider::start(vec![key.jwk("one", "sig")]).await;
-        let mut real = RealCluster::create(name, |spec| spec.nodes = nodes).await;
+        let mut real = RealCluster::create(name, |spec| (spec.nodes, spec.kernel_version) = (nodes, version)).await;
         let url = &provider.url;
         let listed = format!(
             "\n[[issuer]]\nurl = '{url}'\n{settings}\n[[issuer]]\nurl = '{url}/elsewhere'\n[[issuer]]\nurl = '{url}/impostor'\n\
-             [[issuer]]\nurl = '{url}/private'\ntenants = ['other']\n\
+             [[issuer]]\nurl = '{url}/private'\ntenants = ['other']\n[[issuer]]\nurl = '{url}/moved'\n\
              [[issuer]]\nurl = 'spiffe://example.org'\nkeys_file = '../bundle.json'\n"
         );
         real.cluster.stop_all().await.unwrap();
@@ -91,15 +104,12 @@ impl Rig {
         self.key.sign(&json!({"alg": "RS256", "kid": "one"}), &self.claims(changes))
     }
 
-    async fn exchange_as(&self, token: &str, role: &str) -> Result<v1::ExchangeTokenResponse, ClientError> {
-        let request = v1::ExchangeTokenRequest {
-            tenant: TENANT.into(),
-            identity_token: token.into(),
-            token_hash: sha256(&[Client::request_id().unwrap().as_bytes()]).0.to_vec().into(),
-            role: role.into(),
-            ..Default::default()
-        };
+    async fn send(&self, request: v1::ExchangeTokenRequest) -> Result<v1::ExchangeTokenResponse, ClientError> {
         self.real.cluster.client().unwrap().exchange_token(request, Deadline::after(Duration::from_secs(4))).await
+    }
+
+    async fn exchange_as(&self, token: &str, role: &str) -> Result<v1::ExchangeTokenResponse, ClientError> {
+        self.send(v1::ExchangeTokenRequest { role: role.into(), ..exchange_request(token) }).await
     }
 
     async fn exchange(&self, token: &str) -> Result<v1::ExchangeTokenResponse, ClientError> {
@@ -233,7 +243,7 @@ async fn a_jwt_svid_needs_its_trust_domains_key_and_groups_map_to_roles() {
     let (key, x509) = (Key::ecdsa(), Key::ecdsa());
     let bundle = json!({"keys": [x509.jwk("ca", "x509-svid"), key.jwk("svid", "jwt-svid")], "spiffe_sequence": 1});
     fs::write(rig.real.dir().join("bundle.json"), format!("\u{feff}{bundle}")).unwrap();
-    rig.assent("issuer set spire --url spiffe://example.org --audience assent --subject * --role auditor").await;
+    rig.assent("issuer set spire --url spiffe://example.org --audience assent --subject spiffe:* --role auditor").await;
     let svid = |key: &Key, sub: &str| {
         key.sign(&json!({"alg": "ES256"}), &json!({"sub": sub, "aud": "assent", "exp": now() + 60}))
     };

@@ -42,7 +42,7 @@ pub struct Login {
 impl Login {
     /// Exchanges the ID token. An empty role requests the first that the issuer gives the person.
     pub async fn begin(ledger: &Client, tokens: Tokens, tenant: &str, role: &str) -> Result<Login, LoginError> {
-        let credential = exchange(ledger, &tokens.id, tenant, role).await?;
+        let credential = exchange(ledger, &tokens, tenant, role).await?;
         Ok(Login { credential, tenant: tenant.to_owned(), refresh_token: tokens.refresh })
     }
 
@@ -80,9 +80,9 @@ impl Login {
 
     async fn refresh(&mut self, registration: &Registration, ledger: &Client) -> Result<(), LoginError> {
         let Some(token) = &self.refresh_token else { return require(false, "the provider gave no refresh token") };
-        let tokens = Provider::discover(registration).await?.refresh(token).await?;
-        self.refresh_token = tokens.refresh.or(self.refresh_token.take());
-        let renewed = exchange(ledger, &tokens.id, &self.tenant, &self.credential.role).await?;
+        let mut tokens = Provider::discover(registration).await?.refresh(token).await?;
+        self.refresh_token = tokens.refresh.take().or(self.refresh_token.take());
+        let renewed = exchange(ledger, &tokens, &self.tenant, &self.credential.role).await?;
         require(renewed.subject == self.credential.subject, "the renewed token has another subject")?;
         self.credential = renewed;
         Ok(())
@@ -95,11 +95,12 @@ impl Login {
     }
 }
 
-async fn exchange(ledger: &Client, id_token: &Secret, tenant: &str, role: &str) -> Result<Credential, LoginError> {
+async fn exchange(ledger: &Client, tokens: &Tokens, tenant: &str, role: &str) -> Result<Credential, LoginError> {
     let (token, sent) = (Secret::random()?, assent_time::now().0);
     let request = v1::ExchangeTokenRequest {
         tenant: tenant.to_owned(),
-        identity_token: id_token.expose().to_owned(),
+        identity_token: tokens.id.expose().to_owned(),
+        access_token: tokens.access.as_ref().map_or("", Secret::expose).to_owned(),
         token_hash: sha256(&[token.expose().as_bytes()]).0.to_vec().into(),
         role: role.to_owned(),
         ..Default::default()

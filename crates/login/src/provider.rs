@@ -72,6 +72,8 @@ impl Registration {
 /// The tokens of a person who has signed in at the provider.
 pub struct Tokens {
     pub(crate) id: Secret,
+    /// For the ledger's request to the UserInfo endpoint. It is never stored.
+    pub(crate) access: Option<Secret>,
     pub(crate) refresh: Option<Secret>,
 }
 
@@ -196,7 +198,7 @@ impl<'a> Provider<'a> {
         let token = |name| text(&response, name).map(|token| Secret(token.to_owned()));
         let id = token("id_token").ok_or_else(|| LoginError::Invalid("the provider sent no ID token".to_owned()))?;
         id_token::check(id.expose(), &self.registration.issuer, &self.registration.client_id, nonce)?;
-        Ok(Tokens { id, refresh: token("refresh_token") })
+        Ok(Tokens { id, access: token("access_token"), refresh: token("refresh_token") })
     }
 
     pub(crate) async fn post(&self, endpoint: &str, form: &[(&str, &str)]) -> Result<Value, LoginError> {

@@ -1,12 +1,19 @@
 //! The exchange of a trusted issuer's token for a short-lived credential.
 
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
-use assent_kernel::command::{Caller, Command, CommandBody, IdentityCommand, Role, VerifiedToken};
+use assent_kernel::command::{
+    Caller, Command, CommandBody, IdentityCommand, RequestId, Role, TokenGrants, VerifiedToken,
+};
 use assent_kernel::decide::{Decision, decide, prepare};
 use assent_kernel::refusal::Refusal;
-use assent_kernel::state::keys::{CredentialTermsRecord, IssuersRecord};
-use assent_ledger::ids::{TenantId, Time};
+use assent_kernel::rules::knows_people;
+use assent_kernel::state::keys::{CredentialTermsRecord, IssuerOptionsRecord, IssuersRecord};
+use assent_kernel::terms::issuer::IssuerOptions;
+use assent_kernel::terms::person::has_duties;
+use assent_ledger::entry::Entry;
+use assent_ledger::ids::{Seq, TenantId, Time};
 use assent_proto::v1::{CommandResponse, ExchangeTokenRequest, ExchangeTokenResponse};
 use assent_requests::field;
 use tonic::metadata::MetadataMap;
@@ -14,11 +21,14 @@ use tonic::metadata::MetadataMap;
 use super::errors::{self, CallError};
 use super::route::Route;
 use super::{Api, convert, forward};
-use crate::api::issuers::{Exchange, roles_of};
+use crate::api::issuers::{Exchange, Verified};
 use crate::consensus::outcome::ApiError;
+use crate::support::random;
 
 /// The actor of an exchange's entry is `credential:` and this name. It is the same on all nodes, so that a retry finds its request id.
 const ACTOR: &str = "node/exchange";
+/// How long the response to a sign-in waits for the entry of the display name.
+const NAMING_MAX: Duration = Duration::from_secs(1);
 
 impl Api {
     /// Verifies a token on the leader and commits a credential. The caller needs no bearer token.
@@ -52,18 +62,18 @@ impl Api {
             origin: self.node.origin().as_str(),
             tenant: field::tenant("tenant", &request.tenant)?,
             token: &request.identity_token,
+            access_token: &request.access_token,
             role: field::text_opt(request.role).map(|role| assent_requests::role(&role)).transpose()?,
             token_hash: field::hash("token_hash", &request.token_hash)?,
         };
-        let trusted = IssuersRecord::of(self.node.store().view().as_ref(), &exchange.tenant);
+        let (trusted, options) = self.trusted_by(&exchange.tenant);
         let times = self.node.clock().times();
-        let mut token = self.issuers.verify(&trusted, exchange, times.external).await?;
+        let Verified { mut token, grants, roles, name, account } =
+            self.issuers.verify(&trusted, &options, exchange, times.external).await?;
+        account.check(self.node.store().view().as_ref(), &token).map_err(|refusal| errors::refused(&refusal))?;
         // The kernel compares the expiry with ledger time.
         token.token_expires = Time(token.token_expires.0.saturating_add(times.lead_micros())).min(Time::MAX);
-        let (tenant, credential) = (TenantId::system(), ACTOR.to_owned());
-        let caller = Caller { tenant, subject: None, attested: true, role: Role::Node, credential };
-        let body = CommandBody::Identity(Box::new(IdentityCommand::ExchangeToken(token.clone())));
-        let command = convert::admitted(Command { request_id, stamp: self.node.stamp(), caller, body })?;
+        let command = self.sign_in_command(request_id, &token, grants)?;
         // Decided here first, so that a refused caller writes nothing to the Raft log.
         let decision = decide(self.node.store().view().as_ref(), &command).map_err(|refusal| match refusal {
             Refusal::PrincipalUnknown => {
@@ -77,9 +87,61 @@ impl Api {
             Decision::Repeat(row) => CommandResponse { first_seq: row.first_seq.0, entries: row.count, replayed: true },
             _ => self.recorded(&self.submit(command).await?.1)?,
         };
-        let roles = trusted.named(&token.issuer).map(|known| roles_of(&request.identity_token, &known.issuer));
-        let roles = roles.iter().flatten().map(Role::to_string).collect();
+        if let Some(name) = name.filter(|_| !recorded.replayed) {
+            // The sign-in has succeeded without it, and the next one tries again.
+            let _ = tokio::time::timeout(NAMING_MAX, self.record_name(&token, name)).await;
+        }
+        let roles = roles.iter().map(Role::to_string).collect();
         Ok(ExchangeTokenResponse { roles, ..self.exchanged(token, recorded)? })
+    }
+
+    /// A tenant's issuers, and their options in the same order. If one changes meanwhile, the kernel refuses its entry number.
+    fn trusted_by(&self, tenant: &TenantId) -> (IssuersRecord, Vec<IssuerOptions>) {
+        let view = self.node.store().view();
+        let trusted = IssuersRecord::of(view.as_ref(), tenant);
+        let names = trusted.issuers.iter().map(|known| &known.issuer.name);
+        let options = names.map(|name| IssuerOptionsRecord::of(view.as_ref(), tenant, name).options).collect();
+        (trusted, options)
+    }
+
+    fn exchange_command(&self, request_id: RequestId, body: IdentityCommand) -> Result<Command, ApiError> {
+        let (tenant, credential) = (TenantId::system(), ACTOR.to_owned());
+        let caller = Caller { tenant, subject: None, attested: true, role: Role::Node, credential };
+        convert::admitted(Command { request_id, stamp: self.node.stamp(), caller, body: body.into() })
+    }
+
+    /// The command of the kernel version in force, or that of version 12 for the retry of a request that was recorded before the upgrade.
+    fn sign_in_command(&self, id: RequestId, token: &VerifiedToken, grants: TokenGrants) -> Result<Command, ApiError> {
+        let mut older = token.clone();
+        if !has_duties(token.role) {
+            (older.aliases, older.email_verified) = (Vec::new(), false);
+        }
+        let (older, view) =
+            (self.exchange_command(id, IdentityCommand::ExchangeToken(older))?, self.node.store().view());
+        if !knows_people(view.as_ref()) || matches!(prepare(view.as_ref(), &older), Ok(Some(_))) {
+            return Ok(older);
+        }
+        self.exchange_command(id, IdentityCommand::SignIn { token: token.clone(), grants })
+    }
+
+    /// Records the provider's name for a person, unless it is known or an administrator has set another.
+    async fn record_name(&self, token: &VerifiedToken, name: String) -> Option<()> {
+        let (tenant, subject) = (token.tenant.clone(), token.subject.clone());
+        if self.display_name(&tenant, &subject).is_some_and(|(seq, known)| known == name || !self.is_from_sign_in(seq))
+        {
+            return None;
+        }
+        let id = RequestId::new(self.node.stamp().time.0 / 1_000, random::bytes());
+        let command =
+            self.exchange_command(id, IdentityCommand::NamePerson { tenant, subject, name: name.into() }).ok()?;
+        decide(self.node.store().view().as_ref(), &command).ok()?;
+        self.submit(command).await.ok().map(drop)
+    }
+
+    fn is_from_sign_in(&self, seq: Seq) -> bool {
+        let leaf = self.node.store().entry(seq).ok().flatten();
+        let actor = leaf.and_then(|leaf| Entry::parse(&leaf).ok()?.actor);
+        actor.is_some_and(|actor| actor.strip_prefix("credential:") == Some(ACTOR))
     }
 
     fn exchanged(&self, token: VerifiedToken, command: CommandResponse) -> Result<ExchangeTokenResponse, ApiError> {
@@ -104,7 +166,11 @@ impl Api {
     /// Refuses to trust an issuer that the operator has not listed, so that the administrator learns it before the workloads do.
     pub(super) fn check_issuer(&self, command: &Command) -> Result<(), ApiError> {
         let CommandBody::Identity(identity) = &command.body else { return Ok(()) };
-        let IdentityCommand::SetIssuer { tenant, issuer } = &**identity else { return Ok(()) };
+        let (IdentityCommand::SetIssuer { tenant, issuer }
+        | IdentityCommand::SetIssuerWithOptions { tenant, issuer, .. }) = &**identity
+        else {
+            return Ok(());
+        };
         // Callers that may not set an issuer get the kernel's refusal, and learn nothing about the list.
         match prepare(self.node.store().view().as_ref(), command) {
             Ok(None) => self.issuers.check_listed(tenant, &issuer.url),

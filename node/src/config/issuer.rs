@@ -1,4 +1,4 @@
-//! `[[issuer]]`: the token issuers that tenants may trust. Nodes contact no other address for keys.
+//! `[[issuer]]`: the token issuers that tenants may trust. Nodes contact no other address for keys or UserInfo.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -22,7 +22,7 @@ pub struct IssuerSource {
     /// The certificate authorities of the address, in PEM. Default: the system's.
     #[serde(default)]
     pub ca: Option<PathBuf>,
-    /// A bearer token for the address, as the Kubernetes API server requires. Default: none.
+    /// A bearer token for the address of the keys, as the Kubernetes API server requires. Default: none.
     #[serde(default)]
     pub token_file: Option<PathBuf>,
     /// The tenants that may trust it. Default: all.

@@ -23,7 +23,10 @@ async fn an_applied_issuer_gives_its_roles_and_a_repetition_keeps_its_credential
     let mapped =
         same.replace("audience:", "roles: [{role: Auditor, claim: groups, value: audit}, {role: agent}], audience:");
     let plan = apply(&mapped, "").await;
-    assert!(plan.contains(r#"roles ["agent"] -> ["auditor:groups=audit", "agent"]; ends its credentials"#), "{plan}");
+    assert!(
+        plan.contains(r#"roles ["agent"] -> ["auditor:groups=audit", "agent"]; ends its credentials only"#),
+        "{plan}"
+    );
     fs::write(real.dir().join("pod.jwt"), rig.token(json!({"groups": ["audit"]}))).unwrap();
     assert!(rig.assent("credential exchange pod.jwt --out pod.token").await.contains("is auditor"));
     assert_eq!(apply(&mapped, " --prune").await, "no changes\n");
@@ -43,4 +46,52 @@ async fn an_applied_issuer_gives_its_roles_and_a_repetition_keeps_its_credential
     assert!(apply("{}", " --prune").await.contains("issuer k8s: stop trusting it"));
     assert_eq!(assent(real, "--token-file pod.token credential list").await.code, Some(1));
     assert!(apply(&mapped, "").await.starts_with(&format!("+ {TENANT} issuer k8s: url {url}")));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn pruning_keeps_the_links_of_sign_ins_and_the_issuers_of_runtime_rules() {
+    let rig = Rig::start("issuers-declared-people", 1, "").await;
+    let (real, url) = (&rig.real, &rig.provider.url);
+    let flags =
+        format!("--policy-role Treasury:groups=t --audience-claim cid --link-by-email --previous-url {url}/elsewhere");
+    rig.assent(&format!("issuer set staff --url {url} --audience staff --subject * --role approver {flags}")).await;
+    let listed = rig.assent("issuer list").await;
+    assert!(listed.contains("Treasury:groups=t  link-by-email audience-claim=cid previous-url=http"), "{listed}");
+    rig.assent("issuer remove k8s").await;
+    rig.assent("principal register ada@x.example").await;
+    rig.assent("credential issue --name admin --role tenant-admin --out admin.token").await;
+    let token =
+        rig.token(json!({"aud": null, "cid": "staff", "sub": "ada", "email": "ada@x.example", "email_verified": true}));
+    rig.exchange(&token).await.unwrap();
+    let apply = async |name: &str, flags: &str| {
+        let text = format!(
+            "tenants: {{{TENANT}: {{principals: [{{subject: ada@x.example, linked: []}}, {{subject: '{POD}'}}, {{subject: '{SUBJECT}'}}], \
+             issuers: {{{name}: {{url: '{url}', audience: staff, subjects: ['*'], roles: [{{role: approver}}], audience_claim: cid, \
+             policy_roles: [{{role: Treasury, claim: groups, value: t}}], link_by_email: true, previous_urls: ['{url}/elsewhere']}}}}}}}}"
+        );
+        fs::write(real.dir().join("tenant.yaml"), text).unwrap();
+        assent(real, &format!("apply -f tenant.yaml{flags}")).await
+    };
+    assert_eq!(done(apply("staff", " --prune").await), "no changes\n");
+    assert!(rig.assent("--json principal list --subject ada").await.contains(r#""linked":["ada@x.example"]"#));
+
+    let set_rules = async |issuer: &str| {
+        fs::write(
+            real.dir().join("r.yaml"),
+            format!("rules: [{{id: stop, match: {{issuer: {issuer}}}, decision: deny}}]"),
+        )
+        .unwrap();
+        rig.assent("policy runtime r.yaml --environment prod").await;
+    };
+    set_rules("staff").await;
+    for (flags, cause) in [
+        (" --prune", "cannot read whether it is named in the runtime rules of prod"),
+        (" --prune --token-file admin.token", "renamed: named in the runtime rules of prod"),
+        (" --token-file admin.token", "renamed: named in the runtime rules of prod"),
+    ] {
+        let output = apply("people", flags).await;
+        assert!(output.code == Some(1) && output.out.contains(cause), "{flags}: {}{}", output.out, output.err);
+    }
+    set_rules("people").await;
+    assert!(done(apply("people", " --prune --token-file admin.token").await).contains("2 changes applied"));
 }

@@ -54,3 +54,43 @@ async fn a_disabled_admin_cannot_enable_themselves() {
     let error = eve.enable_principal(request, deadline()).await.unwrap_err();
     assert!(error.to_string().contains("disabled"), "{error}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_audience_may_be_in_another_claim() {
+    let rig = Rig::start("audience-claim", 1, "").await;
+    let terms = "--audience app --audience-claim client_id --subject * --role auditor";
+    rig.assent(&format!("issuer set pool --url {} {terms}", rig.provider.url)).await;
+    for (claims, expected) in [
+        (json!({"aud": null, "client_id": "app"}), "pool"),
+        (json!({"aud": "app"}), r#"does not include "app" (client_id)"#),
+        (json!({"aud": "app", "client_id": "wiki"}), r#"does not include "app" (client_id)"#),
+        (json!({"aud": null, "client_id": "app", "azp": "wiki"}), "issued to another client (azp)"),
+    ] {
+        match rig.exchange(&rig.token(claims.clone())).await {
+            Ok(got) => assert_eq!(got.issuer, expected, "{claims}"),
+            Err(error) => assert!(expected != "pool" && error.to_string().contains(expected), "{claims}: {error}"),
+        }
+    }
+    let unlisted = format!("issuer set new --tenant {TENANT} --url {}/unlisted {terms}", rig.provider.url);
+    refused(&assent(&rig.real, &unlisted).await, "does not list the issuer");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn version_12_records_nothing_new_and_a_retry_survives_the_upgrade() {
+    let rig = Rig::start_at(Some(12), "people-12", 1, "").await;
+    rig.trust(" --role auditor").await;
+    let token = rig.token(json!({"name": "Ada", "email": "ada@x.example", "email_verified": true}));
+    let (old, new) = (exchange_request(&token), exchange_request(&token));
+    let first = rig.send(old.clone()).await.unwrap();
+    let upgrade = v1::ActivateKernelVersionRequest { version: 13, ..Default::default() };
+    rig.real.cluster.client().unwrap().activate_kernel_version(upgrade, deadline()).await.unwrap();
+    assert_eq!(rig.send(old).await.unwrap().name, first.name);
+    assert_eq!(rig.entries("assent.person.named").await, [Value::Null; 0]);
+
+    let second = rig.send(new.clone()).await.unwrap();
+    assert_eq!(rig.send(new).await.unwrap().name, second.name);
+    let counts = |entry: &Value| ["aliases", "links"].map(|field| entry[field].as_array().map_or(0, Vec::len));
+    let entries = rig.entries("assent.credential.exchanged").await;
+    assert_eq!(entries.iter().map(counts).collect::<Vec<_>>(), [[0, 0], [2, 2]]);
+    assert_eq!(rig.entries("assent.person.named").await.len(), 1);
+}

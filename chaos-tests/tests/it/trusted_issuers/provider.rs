@@ -1,4 +1,4 @@
-//! A token issuer on loopback: OpenID Connect discovery, a key set that can be rotated, and signed tokens.
+//! A token issuer on loopback: OpenID Connect discovery, a key set that can be rotated, UserInfo, and signed tokens.
 
 use std::sync::{Arc, Mutex};
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -12,6 +12,9 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
+
+/// The path and the bearer token of each request.
+type Requests = Arc<Mutex<Vec<(String, String)>>>;
 
 pub fn base64(bytes: impl AsRef<[u8]>) -> String {
     URL_SAFE_NO_PAD.encode(bytes)
@@ -83,10 +86,11 @@ impl Key {
     }
 }
 
-/// Serves the issuer at its root, and two misconfigured ones below `/elsewhere` and `/impostor`.
+/// Serves the issuer at its root and below `/moved`, and two misconfigured ones below `/elsewhere` and `/impostor`.
 pub struct Provider {
     pub url: String,
     keys: Arc<Mutex<Vec<Value>>>,
+    requests: Requests,
     server: JoinHandle<()>,
 }
 
@@ -94,7 +98,14 @@ impl Provider {
     pub async fn start(keys: Vec<Value>) -> Provider {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let (url, keys) = (format!("http://{}", listener.local_addr().unwrap()), Arc::new(Mutex::new(keys)));
-        Provider { server: tokio::spawn(serve(listener, url.clone(), keys.clone())), url, keys }
+        let requests = Requests::default();
+        let server = tokio::spawn(serve(listener, url.clone(), keys.clone(), requests.clone()));
+        Provider { url, keys, requests, server }
+    }
+
+    /// The bearer tokens of the requests to a path.
+    pub fn bearers(&self, path: &str) -> Vec<String> {
+        self.requests.lock().unwrap().iter().filter(|(to, _)| to == path).map(|(_, token)| token.clone()).collect()
     }
 
     pub fn publish(&self, keys: Vec<Value>) {
@@ -113,7 +124,24 @@ impl Drop for Provider {
     }
 }
 
-async fn serve(listener: TcpListener, url: String, keys: Arc<Mutex<Vec<Value>>>) {
+/// The access token selects the response: it is an HTTP status, `large`, or the body in base64.
+fn userinfo(access_token: &str) -> (u16, String) {
+    match access_token.parse() {
+        Ok(status) => (status, String::new()),
+        Err(_) if access_token == "large" => (200, " ".repeat(300 << 10)),
+        Err(_) => (200, String::from_utf8(URL_SAFE_NO_PAD.decode(access_token).unwrap()).unwrap()),
+    }
+}
+
+fn discovery(url: &str, path: &str) -> Value {
+    let issuer = if path == "/impostor" { url.to_owned() } else { format!("{url}{path}") };
+    let other = url.replace("127.0.0.1", "localhost");
+    let keys = if path == "/elsewhere" { &other } else { url };
+    let userinfo = if path.is_empty() { url } else { &other };
+    json!({"issuer": issuer, "jwks_uri": format!("{keys}/keys"), "userinfo_endpoint": format!("{userinfo}/userinfo")})
+}
+
+async fn serve(listener: TcpListener, url: String, keys: Arc<Mutex<Vec<Value>>>, requests: Requests) {
     while let Ok((mut stream, _)) = listener.accept().await {
         let (mut lines, mut head) = (BufReader::new(&mut stream).lines(), Vec::new());
         while let Some(line) = lines.next_line().await.ok().flatten().filter(|line| !line.is_empty()) {
@@ -121,16 +149,16 @@ async fn serve(listener: TcpListener, url: String, keys: Arc<Mutex<Vec<Value>>>)
         }
         let keys = keys.lock().unwrap().clone();
         let path = head.first().and_then(|line| line.split(' ').nth(1)).unwrap_or_default();
-        let body = match path.strip_suffix("/.well-known/openid-configuration") {
+        let bearer = head.iter().find_map(|line| line.strip_prefix("authorization: Bearer ")).unwrap_or_default();
+        requests.lock().unwrap().push((path.to_owned(), bearer.to_owned()));
+        let (status, body) = match path.strip_suffix("/.well-known/openid-configuration") {
             _ if keys.is_empty() => continue,
-            Some("/elsewhere") => {
-                json!({"issuer": format!("{url}/elsewhere"), "jwks_uri": url.replace("127.0.0.1", "localhost") + "/keys"})
-            }
-            Some(_) => json!({"issuer": url, "jwks_uri": format!("{url}/keys")}),
-            None => json!({"keys": keys}),
+            Some(path) => (200, discovery(&url, path).to_string()),
+            None if path == "/userinfo" => userinfo(bearer),
+            None => (200, json!({"keys": keys}).to_string()),
         };
-        let body = body.to_string();
-        let response = format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\nconnection: close\r\n\r\n{body}", body.len());
+        let headers = format!("location: /redirected\r\ncontent-length: {}\r\nconnection: close", body.len());
+        let response = format!("HTTP/1.1 {status} Status\r\n{headers}\r\n\r\n{body}");
         let _ = stream.write_all(response.as_bytes()).await;
     }
 }

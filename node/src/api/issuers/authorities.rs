@@ -12,7 +12,7 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, TrustAnchor, UnixTime};
 use webpki::{EndEntityCert, Error, KeyUsage};
 
-use super::errors::{KeysError, TokenError};
+use super::errors::{FetchError, TokenError};
 use super::limits::{KEYS_MAX, SKEW_SECONDS};
 
 /// Trust anchors, each with its expiry in Unix seconds.
@@ -25,24 +25,24 @@ pub fn certificate(value: &Value) -> Option<CertificateDer<'static>> {
 
 impl Authorities {
     /// The `x509-svid` entries of a SPIFFE bundle. Unreadable ones are skipped, as other keys are.
-    pub fn of_keys(keys: &[Value]) -> Result<Authorities, KeysError> {
+    pub fn of_keys(keys: &[Value]) -> Result<Authorities, FetchError> {
         let entries = keys.iter().filter(|key| key.get("use").is_some_and(|purpose| purpose == "x509-svid"));
         Authorities::of(entries.filter_map(|key| certificate(key.pointer("/x5c/0")?)))
     }
 
     /// The certificates of a PEM file.
-    pub fn of_pem(pem: &[u8]) -> Result<Authorities, KeysError> {
+    pub fn of_pem(pem: &[u8]) -> Result<Authorities, FetchError> {
         let read: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
-        Authorities::of(read.map_err(|_| KeysError::NotPem)?.into_iter())
+        Authorities::of(read.map_err(|_| FetchError::NotPem)?.into_iter())
     }
 
-    fn of(certificates: impl Iterator<Item = CertificateDer<'static>>) -> Result<Authorities, KeysError> {
+    fn of(certificates: impl Iterator<Item = CertificateDer<'static>>) -> Result<Authorities, FetchError> {
         let anchor = |der: CertificateDer<'_>| {
             Some((webpki::anchor_from_trusted_cert(&der).ok()?.to_owned(), Validity::of(&der)?.until))
         };
         let anchors: Vec<_> = certificates.filter_map(anchor).collect();
         if anchors.len() > KEYS_MAX {
-            return Err(KeysError::TooManyAuthorities(anchors.len()));
+            return Err(FetchError::TooManyAuthorities(anchors.len()));
         }
         Ok(Authorities(anchors))
     }

@@ -1,11 +1,12 @@
 //! The checks of a token's claims against an issuer's terms.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use assent_kernel::command::{Issuer, Role, RoleMapping};
+use assent_kernel::command::{Issuer, Role};
 use assent_kernel::limits::CLAIM_BYTES_MAX;
 use assent_kernel::refusal::beginning;
-use assent_kernel::terms::issuer::matches_pattern;
+use assent_kernel::terms::issuer::{IssuerOptions, matches_pattern};
 use assent_kernel::terms::person::escaped;
 use assent_ledger::ids::Time;
 use serde_json::Value;
@@ -18,18 +19,23 @@ use super::person;
 /// The scheme of SPIFFE IDs.
 pub const SPIFFE: &str = "spiffe://";
 
-/// What an accepted token is exchanged for.
-pub struct Accepted {
+/// The bearer of an accepted token, as entries record it.
+pub struct Identity {
     pub subject: String,
-    pub role: Role,
     pub claims: Vec<(String, String)>,
+}
+
+/// The member of the token that a claim's name or JSON pointer begins with, and the pointer into that member.
+pub fn member_of(claim: &str) -> (Cow<'_, str>, &str) {
+    let Some(pointer) = claim.strip_prefix('/') else { return (claim.into(), "") };
+    let (first, rest) = pointer.split_at(pointer.find('/').unwrap_or(pointer.len()));
+    (first.replace("~1", "/").replace("~0", "~").into(), rest)
 }
 
 /// A claim by its name, or by a JSON pointer.
 fn find<'a>(jwt: &'a Jwt<'_>, claim: &str) -> Option<&'a Value> {
-    let Some(pointer) = claim.strip_prefix('/') else { return jwt.claims.get(claim) };
-    let (first, rest) = pointer.split_at(pointer.find('/').unwrap_or(pointer.len()));
-    jwt.claims.get(&first.replace("~1", "/").replace("~0", "~"))?.pointer(rest)
+    let (member, pointer) = member_of(claim);
+    jwt.claims.get(&*member)?.pointer(pointer)
 }
 
 /// A claim that is a string.
@@ -75,43 +81,49 @@ pub fn expiry(jwt: &Jwt<'_>, now: Time) -> Result<Time, TokenError> {
     Ok(expires)
 }
 
-/// Checks audience, subject, required claims and role. An error does not reveal the patterns.
-pub fn accept(jwt: &Jwt<'_>, issuer: &Issuer, requested: Option<Role>) -> Result<Accepted, TokenError> {
-    if !values(jwt, "aud").contains(&issuer.audience) {
-        return Err(TokenError::Audience(issuer.audience.clone()));
+fn has(jwt: &Jwt<'_>, claim: &str, pattern: &str) -> bool {
+    values(jwt, claim).iter().any(|value| matches_pattern(pattern, value))
+}
+
+/// Whether a mapping applies. One without a claim applies to every token.
+fn maps(jwt: &Jwt<'_>, issuer: &Issuer, claim: &str, pattern: &str) -> bool {
+    claim.is_empty() || (!person::is_unverified(jwt, issuer, claim) && has(jwt, claim, pattern))
+}
+
+/// Checks audience, subject and required claims. An error does not reveal the patterns.
+pub fn identify(jwt: &Jwt<'_>, issuer: &Issuer, options: &IssuerOptions) -> Result<Identity, TokenError> {
+    let claim = Some(options.audience_claim.as_str()).filter(|claim| !claim.is_empty()).unwrap_or("aud");
+    if !values(jwt, claim).contains(&issuer.audience) {
+        return Err(TokenError::Audience { audience: issuer.audience.clone(), claim: claim.to_owned() });
     }
-    let subject = text(jwt, &issuer.subject_claim)
-        .filter(|subject| !subject.is_empty())
-        .ok_or_else(|| TokenError::NoSubject(issuer.subject_claim.clone()))?;
+    let subject = person::subject(jwt, issuer).ok_or_else(|| TokenError::NoSubject(issuer.subject_claim.clone()))?;
     person::check_email(jwt, issuer)?;
-    let lowered = person::is_address(issuer, &issuer.subject_claim).then(|| subject.to_ascii_lowercase());
-    let subject = lowered.as_deref().unwrap_or(subject);
-    if !issuer.subjects.iter().any(|pattern| matches_pattern(pattern, subject)) {
-        return Err(TokenError::Subject(beginning(subject, CLAIM_BYTES_MAX).into_owned()));
+    if !issuer.subjects.iter().any(|pattern| matches_pattern(pattern, &subject)) {
+        return Err(TokenError::Subject(beginning(&subject, CLAIM_BYTES_MAX).into_owned()));
     }
-    let has = |claim: &str, pattern: &str| values(jwt, claim).iter().any(|value| matches_pattern(pattern, value));
     let required: BTreeSet<&String> = issuer.required_claims.iter().map(|(claim, _)| claim).collect();
     for claim in required {
-        if !issuer.required_claims.iter().any(|(other, pattern)| other == claim && has(claim, pattern)) {
+        if !issuer.required_claims.iter().any(|(other, pattern)| other == claim && has(jwt, claim, pattern)) {
             return Err(TokenError::RequiredClaim(claim.clone()));
         }
     }
-    let applies = |mapping: &&RoleMapping| {
-        requested.is_none_or(|role| role == mapping.role)
-            && !person::is_unverified(jwt, issuer, &mapping.claim)
-            && (mapping.claim.is_empty() || has(&mapping.claim, &mapping.value))
-    };
-    let role = issuer.roles.iter().find(applies).map(|mapping| mapping.role).ok_or_else(|| match requested {
-        Some(role) => TokenError::Role { role, claims: mapped_claims(jwt, issuer) },
-        None if find(jwt, "/_claim_names/groups").is_some() => TokenError::GroupsOmitted,
-        None => TokenError::NoRole { claims: mapped_claims(jwt, issuer) },
-    })?;
-    person::check_party(jwt, issuer, role)?;
     // Nothing is cut to fit: the kernel refuses too many values, because a dropped one could evade a deny rule.
     let recorded = issuer.recorded_claims.iter();
     let claims =
         recorded.flat_map(|(name, claim)| values(jwt, claim).into_iter().map(move |value| (name.clone(), value)));
-    Ok(Accepted { subject: format!("{}{}", issuer.subject_prefix, escaped(subject)), role, claims: claims.collect() })
+    Ok(Identity { subject: format!("{}{}", issuer.subject_prefix, escaped(&subject)), claims: claims.collect() })
+}
+
+/// The requested role, or else the first that the issuer gives the token.
+pub fn role(jwt: &Jwt<'_>, issuer: &Issuer, requested: Option<Role>) -> Result<Role, TokenError> {
+    let mut mappings = issuer.roles.iter().filter(|mapping| requested.is_none_or(|role| role == mapping.role));
+    let mapping = mappings.find(|mapping| maps(jwt, issuer, &mapping.claim, &mapping.value));
+    let role = mapping.map(|mapping| mapping.role).ok_or_else(|| match requested {
+        Some(role) => TokenError::Role { role, claims: mapped_claims(jwt, issuer) },
+        None if find(jwt, "/_claim_names/groups").is_some() => TokenError::GroupsOmitted,
+        None => TokenError::NoRole { claims: mapped_claims(jwt, issuer) },
+    })?;
+    person::check_party(jwt, issuer, role).map(|()| role)
 }
 
 /// What the token has in the claims that roles depend on. Its bearer knows the values already.
@@ -124,13 +136,19 @@ fn mapped_claims(jwt: &Jwt<'_>, issuer: &Issuer) -> String {
     claims.into_iter().take(3).map(describe).collect()
 }
 
-/// All roles that an issuer gives a token that was already verified, in order of preference.
-pub fn roles_of(token: &str, issuer: &Issuer) -> Vec<Role> {
-    let (Ok(jwt), mut roles) = (Jwt::parse(token), Vec::new()) else { return Vec::new() };
-    for RoleMapping { role, .. } in &issuer.roles {
-        if !roles.contains(role) && accept(&jwt, issuer, Some(*role)).is_ok() {
-            roles.push(*role);
+/// All roles that an issuer gives a token, in order of preference.
+pub fn roles(jwt: &Jwt<'_>, issuer: &Issuer) -> Vec<Role> {
+    let mut roles = Vec::new();
+    for mapping in &issuer.roles {
+        if !roles.contains(&mapping.role) && role(jwt, issuer, Some(mapping.role)).is_ok() {
+            roles.push(mapping.role);
         }
     }
     roles
+}
+
+/// The roles in policies that an issuer gives a token.
+pub fn policy_roles(jwt: &Jwt<'_>, issuer: &Issuer, options: &IssuerOptions) -> Vec<String> {
+    let mappings = options.policy_roles.iter().filter(|mapping| maps(jwt, issuer, &mapping.claim, &mapping.value));
+    mappings.map(|mapping| mapping.role.clone()).collect()
 }

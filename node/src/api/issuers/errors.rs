@@ -1,10 +1,11 @@
-//! Why a token is refused, and why an issuer's keys are unavailable. The messages reach callers that have no credential yet.
+//! Why a token is refused, and why a request to its issuer failed. The messages reach callers that have no credential yet.
 
 use std::io;
 
 use assent_kernel::command::Role;
 use assent_ledger::ids::Time;
 use assent_platform::http::{BodyError, SetupError, root_cause};
+use reqwest::StatusCode;
 
 use super::jwt::ALGORITHMS;
 use super::limits::{CHAIN_MAX, KEYS_MAX, PROOF_SECONDS_MAX, TOKEN_BYTES_MAX};
@@ -41,8 +42,12 @@ pub enum TokenError {
     Expired(Time),
     #[error("the token is not valid before {0} ({1}); check the issuer's clock")]
     NotYetValid(Time, &'static str),
-    #[error("the token's audience does not include {0:?}")]
-    Audience(String),
+    #[error("the token's audience does not include {audience:?} ({claim})")]
+    Audience { audience: String, claim: String },
+    #[error(
+        "the subject belongs to another account; give issuers with different subject claims different subject prefixes"
+    )]
+    SubjectTaken,
     #[error("the token has no subject ({0})")]
     NoSubject(String),
     #[error("the token's subject {0:?} is not accepted")]
@@ -103,11 +108,54 @@ pub enum TokenError {
         "the nodes' configuration does not list the issuer {0} for this tenant; ask the operator to add it as [[issuer]]"
     )]
     NotListed(String),
+    #[error(transparent)]
+    UserInfo(#[from] UserInfoError),
 }
 
-/// Why an issuer's keys cannot be fetched or read.
+/// Why the claims from an issuer's UserInfo endpoint are missing.
 #[derive(Debug, thiserror::Error)]
-pub enum KeysError {
+pub enum UserInfoError {
+    #[error(
+        "UserInfo needs an access token, and the request has none; sign in with a current `assent login` or console"
+    )]
+    NoAccessToken,
+    #[error("the access token must be at most {TOKEN_BYTES_MAX} printable ASCII characters")]
+    MalformedAccessToken,
+    #[error("the access token was not issued with this ID token (at_hash)")]
+    OtherAccessToken,
+    #[error("cannot find the UserInfo endpoint: {0}")]
+    Discovery(FetchError),
+    #[error("the discovery document has no userinfo_endpoint on the issuer's origin")]
+    NoEndpoint,
+    #[error("cannot read UserInfo: {0}")]
+    Response(FetchError),
+    #[error("cannot read UserInfo: no response in time")]
+    Late,
+    #[error("UserInfo is about another subject (sub) than the token")]
+    OtherSubject,
+}
+
+impl UserInfoError {
+    /// Whether the same request may succeed later.
+    pub fn is_outage(&self) -> bool {
+        let (UserInfoError::Discovery(cause) | UserInfoError::Response(cause)) = self else {
+            return matches!(self, UserInfoError::Late);
+        };
+        match cause {
+            FetchError::Status(StatusCode::REQUEST_TIMEOUT | StatusCode::TOO_MANY_REQUESTS) => true,
+            FetchError::Status(status) => status.is_server_error(),
+            FetchError::OtherIssuer
+            | FetchError::NotUrl(_)
+            | FetchError::NotJson(_)
+            | FetchError::Body(BodyError::TooLong(_)) => false,
+            _ => true,
+        }
+    }
+}
+
+/// Why an issuer's keys, or another of its documents, cannot be fetched or read.
+#[derive(Debug, thiserror::Error)]
+pub enum FetchError {
     #[error("the key set has no list `keys`")]
     NoKeys,
     #[error("the key set has {0} signing keys; the limit is {KEYS_MAX}")]
@@ -120,13 +168,13 @@ pub enum KeysError {
     Late,
     #[error("its discovery document names another issuer")]
     OtherIssuer,
-    #[error("its discovery document has no jwks_uri")]
-    NoKeysUrl,
+    #[error("its discovery document has no {0}")]
+    NoAddress(&'static str),
     #[error("its jwks_uri is on another origin; the operator must list it as keys_url")]
     OtherOrigin,
     #[error("it returned {0}")]
-    Status(reqwest::StatusCode),
-    #[error("the address of its keys is not a URL: {0}")]
+    Status(StatusCode),
+    #[error("its address is not a URL: {0}")]
     NotUrl(String),
     #[error("its document is not JSON: {0}")]
     NotJson(serde_json::Error),

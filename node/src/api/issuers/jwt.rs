@@ -13,6 +13,7 @@ pub const ALGORITHMS: [&str; 10] =
     ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA"];
 
 /// A token's parts. Keys and key addresses in the header (`jwk`, `jku`, `x5c`, `x5u`) are never trusted.
+#[derive(Clone)]
 pub struct Jwt<'a> {
     pub algorithm: &'static str,
     pub key_id: Option<String>,

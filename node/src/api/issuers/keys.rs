@@ -7,7 +7,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 use serde_json::Value;
 
 use super::authorities::Authorities;
-use super::errors::{KeysError, TokenError};
+use super::errors::{FetchError, TokenError};
 use super::jwt::Jwt;
 use super::limits::KEYS_MAX;
 
@@ -36,17 +36,17 @@ enum Material {
 
 impl KeySet {
     /// Reads a key set or a SPIFFE bundle. Keys of other types or for other uses are skipped.
-    pub fn of(document: &Value) -> Result<KeySet, KeysError> {
-        let listed = document.get("keys").and_then(Value::as_array).ok_or(KeysError::NoKeys)?;
+    pub fn of(document: &Value) -> Result<KeySet, FetchError> {
+        let listed = document.get("keys").and_then(Value::as_array).ok_or(FetchError::NoKeys)?;
         let keys: Vec<Key> = listed.iter().filter_map(Key::of).collect();
         if keys.len() > KEYS_MAX {
-            return Err(KeysError::TooManyKeys(keys.len()));
+            return Err(FetchError::TooManyKeys(keys.len()));
         }
         Ok(KeySet { keys, authorities: Authorities::of_keys(listed)? })
     }
 
     /// Reads a bundle in PEM, which has no keys for JWTs.
-    pub fn of_pem(pem: &[u8]) -> Result<KeySet, KeysError> {
+    pub fn of_pem(pem: &[u8]) -> Result<KeySet, FetchError> {
         Ok(KeySet { keys: Vec::new(), authorities: Authorities::of_pem(pem)? })
     }
 

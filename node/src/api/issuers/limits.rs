@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-/// Longest token, in bytes.
+/// Longest token or access token, in bytes.
 pub const TOKEN_BYTES_MAX: usize = 16 << 10;
-/// Longest discovery document or key set, in bytes.
+/// Longest discovery document, key set or UserInfo response, in bytes.
 pub const DOCUMENT_BYTES_MAX: usize = 256 << 10;
 /// Most signing keys of an issuer. A token without `kid` is checked against each.
 pub const KEYS_MAX: usize = 64;
@@ -18,7 +18,7 @@ pub const SKEW_SECONDS: f64 = 60.0;
 pub const FETCH_PAUSE: Duration = Duration::from_secs(1);
 /// Longest time for one request to an issuer.
 pub const FETCH_MAX: Duration = Duration::from_secs(10);
-/// How long an exchange waits for a key that the node lacks. It is shorter than a client's attempt, so that the client learns the cause.
+/// How long an exchange waits for a key that the node lacks, or for UserInfo. It is shorter than a client's attempt, so that the client learns the cause.
 pub const WAIT_MAX: Duration = Duration::from_millis(2_500);
 /// How long an exchange waits for a refresh before it uses the cached keys.
 pub const STALE_WAIT_MAX: Duration = Duration::from_millis(1_500);

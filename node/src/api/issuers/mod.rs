@@ -1,5 +1,6 @@
 //! Verification of tokens from trusted issuers. The kernel cannot fetch keys, so the leader verifies a token and commits the result.
 
+mod account;
 mod authorities;
 mod claims;
 mod errors;
@@ -9,20 +10,22 @@ mod limits;
 mod person;
 mod source;
 mod svid;
+mod userinfo;
 
 use std::fmt::Display;
 use std::sync::Arc;
 
-use assent_kernel::command::{Role, VerifiedToken};
+use assent_kernel::command::{Role, TokenGrants, VerifiedToken};
 use assent_kernel::limits::CLAIM_BYTES_MAX;
 use assent_kernel::refusal::{Refusal, beginning};
-use assent_kernel::state::keys::IssuersRecord;
+use assent_kernel::state::keys::{IssuersRecord, TrustedIssuer};
+use assent_kernel::terms::issuer::IssuerOptions;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{TenantId, Time};
 
 use crate::config::IssuerSource;
-use crate::consensus::outcome::ApiError;
-pub use claims::roles_of;
+use crate::consensus::outcome::{ApiError, with_message};
+use account::Account;
 use errors::TokenError;
 use jwt::Jwt;
 use source::KeySource;
@@ -39,10 +42,26 @@ pub struct Exchange<'a> {
     pub tenant: TenantId,
     /// The issuer's token.
     pub token: &'a str,
+    /// The access token for the UserInfo endpoint; it may be empty.
+    pub access_token: &'a str,
     /// The requested role, if the caller named one.
     pub role: Option<Role>,
     /// The hash of the new bearer token.
     pub token_hash: Hash,
+}
+
+/// The result of verifying a token.
+pub struct Verified {
+    /// The credential's terms, with aliases whatever the role.
+    pub token: VerifiedToken,
+    /// The links and the roles in policies.
+    pub grants: TokenGrants,
+    /// All roles that the bearer can request.
+    pub roles: Vec<Role>,
+    /// The claim `name` of a person.
+    pub name: Option<String>,
+    /// The bearer's subjects at the provider's other issuers, which must be checked against the state.
+    pub account: Account,
 }
 
 fn refused(reason: impl Display) -> ApiError {
@@ -65,13 +84,15 @@ impl Issuers {
         self.source(tenant, url).map(drop).map_err(|error| ApiError::conflict(error.to_string()))
     }
 
-    /// Verifies a token against a tenant's issuers. Of several issuers with the token's URL, the first by name that accepts it applies.
+    /// Verifies a token against a tenant's issuers, whose `options` are in the same order.
+    /// Of several issuers with the token's URL, the first by name that accepts it applies.
     pub async fn verify(
         &self,
         trusted: &IssuersRecord,
+        options: &[IssuerOptions],
         exchange: Exchange<'_>,
         now: Time,
-    ) -> Result<VerifiedToken, ApiError> {
+    ) -> Result<Verified, ApiError> {
         let mut jwt = Jwt::parse(exchange.token).map_err(refused)?;
         let svid = Svid::proven_by(&jwt, &exchange, now).map_err(refused)?;
         if let Some(svid) = &svid {
@@ -102,28 +123,57 @@ impl Issuers {
             .map_err(refused)?;
         let token_expires = claims::expiry(&jwt, now).map_err(refused)?;
         let mut causes = Vec::new();
-        for known in trusted.issuers.iter().filter(|known| known.issuer.url == url) {
-            match claims::accept(&jwt, &known.issuer, exchange.role) {
-                Ok(claims::Accepted { subject, role, claims }) => {
-                    let (issuer, issuer_entry) = (known.issuer.name.clone(), known.entry);
-                    let Exchange { tenant, token_hash, .. } = exchange;
-                    let (aliases, email_verified) = person::aliases(&jwt, &known.issuer, &tenant, role);
-                    return Ok(VerifiedToken {
-                        tenant,
-                        issuer,
-                        issuer_entry,
-                        subject,
-                        role,
-                        claims,
-                        token_expires,
-                        token_hash,
-                        aliases,
-                        email_verified,
-                    });
+        for (known, options) in trusted.issuers.iter().zip(options).filter(|(known, _)| known.issuer.url == url) {
+            match accept(source, jwt.clone(), trusted, (known, options), &exchange, token_expires).await {
+                Ok(verified) => return Ok(verified),
+                // An outage must not pass the token on to an issuer with other terms.
+                Err(TokenError::UserInfo(cause)) if cause.is_outage() => {
+                    return Err(with_message(ApiError::issuer_unavailable(""), cause.to_string()));
                 }
                 Err(cause) => causes.push(format!("issuer {}: {cause}", known.issuer.name)),
             }
         }
         Err(refused(causes.join("; ")))
     }
+}
+
+/// Applies one issuer's terms to a token whose signature and lifetime are valid.
+async fn accept(
+    source: &KeySource,
+    mut jwt: Jwt<'_>,
+    trusted: &IssuersRecord,
+    (known, options): (&TrustedIssuer, &IssuerOptions),
+    exchange: &Exchange<'_>,
+    token_expires: Time,
+) -> Result<Verified, TokenError> {
+    let (issuer, tenant) = (&known.issuer, &exchange.tenant);
+    let claims::Identity { subject, claims } = claims::identify(&jwt, issuer, options)?;
+    if options.userinfo {
+        let info = userinfo::fetch(source, &jwt, exchange.access_token).await?;
+        userinfo::complete(&mut jwt, &info, issuer, options);
+    }
+    let role = claims::role(&jwt, issuer, exchange.role)?;
+    let (aliases, email_verified) = person::aliases(&jwt, issuer, tenant);
+    let (links, name) = match role {
+        Role::Agent => (Vec::new(), None),
+        _ => (person::links(&jwt, issuer, options, tenant), claims::text(&jwt, "name")),
+    };
+    Ok(Verified {
+        token: VerifiedToken {
+            tenant: tenant.clone(),
+            issuer: issuer.name.clone(),
+            issuer_entry: known.entry,
+            subject,
+            role,
+            claims,
+            token_expires,
+            token_hash: exchange.token_hash,
+            aliases,
+            email_verified,
+        },
+        grants: TokenGrants::new(links, claims::policy_roles(&jwt, issuer, options)),
+        roles: claims::roles(&jwt, issuer),
+        name: name.map(|name| name.trim().to_owned()),
+        account: Account::of(&jwt, issuer, trusted),
+    })
 }

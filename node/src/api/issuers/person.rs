@@ -1,7 +1,8 @@
 //! The claims that name a person. An address that the issuer has not verified can restrict its bearer, and never grants anything.
 
 use assent_kernel::command::{Issuer, Role};
-use assent_kernel::terms::person::{alias, escaped, has_duties};
+use assent_kernel::terms::issuer::IssuerOptions;
+use assent_kernel::terms::person::{alias, claim_link, escaped};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 
@@ -10,15 +11,31 @@ use super::errors::TokenError;
 use super::jwt::Jwt;
 
 /// The claims with names that an `owner` may be written as.
-const NAMES: [&str; 4] = ["sub", "email", "preferred_username", "upn"];
+pub const NAMES: [&str; 4] = ["sub", "email", "preferred_username", "upn"];
 
 fn is_email(claim: &str) -> bool {
     matches!(claim, "email" | "/email")
 }
 
 /// Whether a claim holds an e-mail address, whose letter case has no meaning.
-pub fn is_address(issuer: &Issuer, claim: &str) -> bool {
+fn is_address(issuer: &Issuer, claim: &str) -> bool {
     is_email(claim) || claim == issuer.trusted_email_claim
+}
+
+/// The kind of the issuer's subject claim, if it identifies one account. Users may be able to choose any other claim, or share its value.
+pub fn account_claim(issuer: &Issuer) -> Option<&'static str> {
+    match issuer.subject_claim.as_str() {
+        claim if is_address(issuer, claim) => Some("email"),
+        "sub" | "/sub" => Some("sub"),
+        "oid" | "/oid" => Some("oid"),
+        _ => None,
+    }
+}
+
+/// The value of the issuer's subject claim, in lower case if it is an address.
+pub fn subject(jwt: &Jwt<'_>, issuer: &Issuer) -> Option<String> {
+    let subject = text(jwt, &issuer.subject_claim).filter(|subject| !subject.is_empty())?;
+    Some(if is_address(issuer, &issuer.subject_claim) { subject.to_ascii_lowercase() } else { subject.to_owned() })
 }
 
 /// Whether a claim is an `email` that is not verified. Some providers send `email_verified` as a string.
@@ -38,6 +55,7 @@ pub fn check_email(jwt: &Jwt<'_>, issuer: &Issuer) -> Result<(), TokenError> {
 }
 
 /// Refuses a token that was issued to another application, unless the terms name the accepted ones. A workload's `azp` is the workload itself.
+/// This also applies if the audience is in another claim.
 pub fn check_party(jwt: &Jwt<'_>, issuer: &Issuer, role: Role) -> Result<(), TokenError> {
     let is_named = issuer.required_claims.iter().any(|(claim, _)| matches!(claim.as_str(), "azp" | "/azp"));
     if role != Role::Agent && !is_named && values(jwt, "azp").iter().any(|party| *party != issuer.audience) {
@@ -46,18 +64,37 @@ pub fn check_party(jwt: &Jwt<'_>, issuer: &Issuer, role: Role) -> Result<(), Tok
     Ok(())
 }
 
-/// The digests of the person's names, and whether one is of a verified address.
-pub fn aliases(jwt: &Jwt<'_>, issuer: &Issuer, tenant: &TenantId, role: Role) -> (Vec<Hash>, bool) {
-    if !has_duties(role) {
-        return (Vec::new(), false);
-    }
+/// The addresses that the issuer vouches for.
+fn verified_addresses<'a>(jwt: &'a Jwt<'_>, issuer: &'a Issuer) -> impl Iterator<Item = &'a str> {
+    let claims = ["email", issuer.trusted_email_claim.as_str()].into_iter();
+    let verified = claims.filter(move |claim| !claim.is_empty() && !is_unverified(jwt, issuer, claim));
+    verified.filter_map(move |claim| text(jwt, claim)).filter(|address| address.contains('@'))
+}
+
+/// The digests of the bearer's names, and whether one is of a verified address.
+pub fn aliases(jwt: &Jwt<'_>, issuer: &Issuer, tenant: &TenantId) -> (Vec<Hash>, bool) {
     let name = |claim: &str| text(jwt, claim).map(str::trim).filter(|name| !claim.is_empty() && !name.is_empty());
-    let address = |claim: &str| name(claim).filter(|name| name.contains('@'));
-    let trusted = issuer.trusted_email_claim.as_str();
-    let more = [name(trusted), name(&issuer.subject_claim)];
+    let more = [name(&issuer.trusted_email_claim), name(&issuer.subject_claim)];
     let names = NAMES.map(name).into_iter().chain(more).flatten();
     let mut aliases: Vec<Hash> = names.map(|name| alias(tenant, &escaped(name))).collect();
     aliases.sort();
     aliases.dedup();
-    (aliases, ["email", trusted].iter().any(|claim| address(claim).is_some() && !is_unverified(jwt, issuer, claim)))
+    (aliases, verified_addresses(jwt, issuer).next().is_some())
+}
+
+/// The digests of the claims that link subjects to one person. Unlike an alias, a link grants the person's roles.
+pub fn links(jwt: &Jwt<'_>, issuer: &Issuer, options: &IssuerOptions, tenant: &TenantId) -> Vec<Hash> {
+    // Not even a verified address links another kind of subject: the next holder of its name would inherit the link.
+    let account = account_claim(issuer).zip(subject(jwt, issuer));
+    let Some((claim, value)) = account.filter(|(claim, value)| *claim != "email" || value.contains('@')) else {
+        return Vec::new();
+    };
+    let mut links = vec![claim_link(tenant, &issuer.url, claim, &value)];
+    // An alias ignores a `+tag` and `mailto:`, but a provider may give such an address to another person.
+    if let Some(address) = verified_addresses(jwt, issuer).find(|address| !address.contains(['+', ':'])) {
+        let address = address.to_ascii_lowercase();
+        links.push(claim_link(tenant, &issuer.url, "email", &address));
+        links.extend(options.link_by_email.then(|| alias(tenant, &escaped(&address))));
+    }
+    links
 }

@@ -1,4 +1,4 @@
-//! Fetching and caching the keys of one issuer.
+//! The requests to one issuer, and the cache of its keys.
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -9,7 +9,7 @@ use reqwest::Url;
 use serde_json::Value;
 use tokio::time::{Instant, sleep_until, timeout};
 
-use super::errors::KeysError;
+use super::errors::{FetchError, UserInfoError};
 use super::keys::KeySet;
 use super::limits::{DOCUMENT_BYTES_MAX, FETCH_MAX, FETCH_PAUSE, STALE_WAIT_MAX, WAIT_MAX};
 use crate::config::IssuerSource;
@@ -20,13 +20,15 @@ pub struct KeySource {
     cache: Mutex<Cache>,
     /// When the last fetch began. The lock is held while fetching.
     fetched: tokio::sync::Mutex<Option<Instant>>,
+    /// The UserInfo endpoint, and when it was discovered.
+    userinfo: Mutex<Option<(Instant, Url)>>,
 }
 
 #[derive(Clone, Default)]
 struct Cache {
     keys: Option<(Instant, Arc<KeySet>)>,
     /// Why the last fetch failed, if it did.
-    error: Option<Arc<KeysError>>,
+    error: Option<Arc<FetchError>>,
 }
 
 impl Cache {
@@ -38,7 +40,8 @@ impl Cache {
 
 impl KeySource {
     pub fn new(config: IssuerSource) -> Arc<KeySource> {
-        Arc::new(KeySource { config, cache: Mutex::default(), fetched: tokio::sync::Mutex::default() })
+        let (cache, fetched, userinfo) = Default::default();
+        Arc::new(KeySource { config, cache, fetched, userinfo })
     }
 
     pub const fn config(&self) -> &IssuerSource {
@@ -50,7 +53,7 @@ impl KeySource {
     }
 
     /// The keys to verify a token with. They are fetched if the cached ones are due for a refresh, or do not `suffice`.
-    pub async fn keys(self: &Arc<Self>, suffice: impl Fn(&KeySet) -> bool) -> Result<Arc<KeySet>, Arc<KeysError>> {
+    pub async fn keys(self: &Arc<Self>, suffice: impl Fn(&KeySet) -> bool) -> Result<Arc<KeySet>, Arc<FetchError>> {
         let (cache, fresh) = (self.cache(), u64::from(self.config.refresh_seconds));
         if let Some(keys) = cache.younger_than(fresh).filter(|keys| suffice(keys)) {
             return Ok(keys);
@@ -67,7 +70,7 @@ impl KeySource {
         let is_done = timeout(wait, refresh).await.is_ok_and(|joined| joined.is_ok());
         match self.cache() {
             Cache { keys: Some((_, keys)), error: None } if is_done => Ok(keys),
-            Cache { error, .. } => fallback.ok_or_else(|| error.unwrap_or_else(|| Arc::new(KeysError::Late))),
+            Cache { error, .. } => fallback.ok_or_else(|| error.unwrap_or_else(|| Arc::new(FetchError::Late))),
         }
     }
 
@@ -93,7 +96,7 @@ impl KeySource {
         }
     }
 
-    async fn fetch(&self) -> Result<KeySet, KeysError> {
+    async fn fetch(&self) -> Result<KeySet, FetchError> {
         let document = match (&self.config.keys_file, &self.config.keys_url) {
             (Some(file), _) => {
                 let bytes = read(file, "keys_file").await?;
@@ -105,57 +108,84 @@ impl KeySource {
                     document => document?,
                 }
             }
-            (None, Some(address)) => self.get(url(address)?).await?,
-            (None, None) => self.get(self.discover().await?).await?,
+            (None, address) => {
+                // Read for each fetch, because Kubernetes rotates it.
+                let token = match &self.config.token_file {
+                    Some(file) => Some(String::from_utf8_lossy(&read(file, "token_file").await?).trim().to_owned()),
+                    None => None,
+                };
+                let address = match address {
+                    Some(address) => url(address)?,
+                    None => self.discover("jwks_uri", token.as_deref()).await?,
+                };
+                self.get(address, token.as_deref()).await?
+            }
         };
         KeySet::of(&document)
     }
 
-    /// The address of the key set, which must be on the origin that the operator listed.
-    async fn discover(&self) -> Result<Url, KeysError> {
-        let issuer = self.config.url.as_str();
-        let address = url(&format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/')))?;
-        let document = self.get(address.clone()).await?;
-        if document.get("issuer").and_then(Value::as_str) != Some(issuer) {
-            return Err(KeysError::OtherIssuer);
-        }
-        let keys = url(document.get("jwks_uri").and_then(Value::as_str).ok_or(KeysError::NoKeysUrl)?)?;
-        if keys.origin() != address.origin() {
-            return Err(KeysError::OtherOrigin);
-        }
-        Ok(keys)
+    /// The response of the UserInfo endpoint. The `token_file` is for the keys, and is sent to no other address.
+    pub async fn userinfo(&self, access_token: &str) -> Result<Value, UserInfoError> {
+        let cached = self.userinfo.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let address = match cached.filter(|(at, _)| at.elapsed().as_secs() < self.config.refresh_seconds.into()) {
+            Some((_, address)) => address,
+            None => {
+                let address = self.discover("userinfo_endpoint", None).await.map_err(|error| match error {
+                    FetchError::NoAddress(_) | FetchError::OtherOrigin => UserInfoError::NoEndpoint,
+                    other => UserInfoError::Discovery(other),
+                })?;
+                *self.userinfo.lock().unwrap_or_else(PoisonError::into_inner) = Some((Instant::now(), address.clone()));
+                address
+            }
+        };
+        self.get(address, Some(access_token)).await.map_err(UserInfoError::Response)
     }
 
-    /// The files are read for each request, because Kubernetes rotates them.
-    async fn get(&self, address: Url) -> Result<Value, KeysError> {
+    /// An address in the discovery document, which must be on the origin that the operator listed.
+    async fn discover(&self, member: &'static str, token: Option<&str>) -> Result<Url, FetchError> {
+        let issuer = self.config.url.as_str();
+        let address = url(&format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/')))?;
+        let document = self.get(address.clone(), token).await?;
+        if document.get("issuer").and_then(Value::as_str) != Some(issuer) {
+            return Err(FetchError::OtherIssuer);
+        }
+        let found = url(document.get(member).and_then(Value::as_str).ok_or(FetchError::NoAddress(member))?)?;
+        if found.origin() != address.origin() {
+            return Err(FetchError::OtherOrigin);
+        }
+        Ok(found)
+    }
+
+    /// The CA file is read for each request, because Kubernetes rotates it.
+    async fn get(&self, address: Url, token: Option<&str>) -> Result<Value, FetchError> {
         let mut client = ClientBuilder::new(FETCH_MAX);
         if let Some(ca) = &self.config.ca {
-            client = client.ca_pem(&read(ca, "ca").await?).map_err(KeysError::Authorities)?;
+            client = client.ca_pem(&read(ca, "ca").await?).map_err(FetchError::Authorities)?;
         }
         let mut request = client.build()?.get(address);
-        if let Some(file) = &self.config.token_file {
-            request = request.bearer_auth(String::from_utf8_lossy(&read(file, "token_file").await?).trim());
+        if let Some(token) = token {
+            request = request.bearer_auth(token);
         }
         let mut response = request.send().await?;
         if !response.status().is_success() {
-            return Err(KeysError::Status(response.status()));
+            return Err(FetchError::Status(response.status()));
         }
         json(&read_body(&mut response, DOCUMENT_BYTES_MAX).await?)
     }
 }
 
-fn url(address: &str) -> Result<Url, KeysError> {
-    Url::parse(address).map_err(|error| KeysError::NotUrl(error.to_string()))
+fn url(address: &str) -> Result<Url, FetchError> {
+    Url::parse(address).map_err(|error| FetchError::NotUrl(error.to_string()))
 }
 
-fn json(bytes: &[u8]) -> Result<Value, KeysError> {
+fn json(bytes: &[u8]) -> Result<Value, FetchError> {
     let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
-    serde_json::from_slice(bytes).map_err(KeysError::NotJson)
+    serde_json::from_slice(bytes).map_err(FetchError::NotJson)
 }
 
 /// Reads the file of a setting. Errors reach callers without a credential, so they name the setting and not the path.
-async fn read(file: &Path, setting: &'static str) -> Result<Vec<u8>, KeysError> {
+async fn read(file: &Path, setting: &'static str) -> Result<Vec<u8>, FetchError> {
     let file = file.to_owned();
     let bytes = tokio::task::spawn_blocking(move || std::fs::read(file)).await?;
-    bytes.map_err(|error| KeysError::Unreadable(setting, error))
+    bytes.map_err(|error| FetchError::Unreadable(setting, error))
 }

@@ -1,0 +1,64 @@
+//! One account under several issuers of its provider. Links join only some of its subjects, and only after each has signed in.
+
+use assent_kernel::command::{Issuer, Role, VerifiedToken};
+use assent_kernel::decide::people::Person;
+use assent_kernel::refusal::Refusal;
+use assent_kernel::rules::knows_people;
+use assent_kernel::state::StateRead;
+use assent_kernel::state::keys::{HolderRecord, IssuersRecord, PersonRecord};
+use assent_kernel::terms::issuer::matches_pattern;
+use assent_kernel::terms::person::escaped;
+
+use super::errors::TokenError;
+use super::jwt::Jwt;
+use super::person::{account_claim, is_unverified, subject};
+
+/// What the issuers of one provider call the bearer of a token.
+pub struct Account {
+    /// The issuers for people whose subjects are accounts, each with the subject that it would give the token.
+    subjects: Vec<(String, Option<String>)>,
+    /// Whether the subjects of the issuer that accepted the token are accounts.
+    is_subject: bool,
+}
+
+impl Account {
+    pub(super) fn of(jwt: &Jwt<'_>, accepted: &Issuer, trusted: &IssuersRecord) -> Account {
+        let subject_at = |issuer: &Issuer| {
+            let claim = subject(jwt, issuer).filter(|_| !is_unverified(jwt, issuer, &issuer.subject_claim))?;
+            let matches = issuer.subjects.iter().any(|pattern| matches_pattern(pattern, &claim));
+            matches.then(|| format!("{}{}", issuer.subject_prefix, escaped(&claim)))
+        };
+        let names_people =
+            |issuer: &Issuer| issuer.roles.iter().any(|it| !matches!(it.role, Role::Agent | Role::Reviewer));
+        let all = trusted.issuers.iter().map(|known| &known.issuer);
+        let own = all.filter(|it| it.url == accepted.url && account_claim(it).is_some() && names_people(it));
+        let subjects = own.map(|issuer| (issuer.name.clone(), subject_at(issuer))).collect();
+        Account { subjects, is_subject: account_claim(accepted).is_some() }
+    }
+
+    /// Refuses a chosen name that spells another account's subject, and an account that is disabled under another subject.
+    pub fn check(&self, state: &impl StateRead, token: &VerifiedToken) -> Result<(), Refusal> {
+        let VerifiedToken { tenant, subject, .. } = token;
+        let latest = [
+            PersonRecord::of(state, tenant, subject).sign_in.map(|(issuer, _)| issuer),
+            HolderRecord::of(state, tenant, subject).and_then(|holder| Some(holder.person?.issuer)),
+        ];
+        let is_taken = self
+            .subjects
+            .iter()
+            .any(|(issuer, own)| own.as_ref() != Some(subject) && latest.iter().flatten().any(|known| known == issuer));
+        if is_taken && !self.is_subject {
+            return Err(Refusal::TokenRefused { reason: TokenError::SubjectTaken.to_string() });
+        }
+        // The tokens of an agent that many users share name whoever it acts for.
+        let is_stoppable = knows_people(state) && (self.is_subject || token.role != Role::Agent);
+        let is_disabled = self.subjects.iter().filter_map(|(_, other)| other.as_deref()).any(|other| {
+            !PersonRecord::of(state, tenant, other).is_separate
+                && Person::of(state, tenant, other).disabled_by(state, tenant).is_some()
+        });
+        if is_stoppable && is_disabled && !PersonRecord::of(state, tenant, subject).is_separate {
+            return Err(Refusal::PrincipalDisabled);
+        }
+        Ok(())
+    }
+}
