@@ -51,7 +51,7 @@ scenarios:
       - {evaluate: {tool: pay, args: {to: "DE01 "}}, expect: {verdict: deny, codes: [ARGUMENTS_INVALID]}}
       - advance: {seconds: 660}
       - {evaluate: {tool: pay, args: {to: DE03}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
-      - {evaluate: {tool: list_blocked}, result: {payees: [], next: page-2}}
+      - {evaluate: {tool: list_blocked}, result: {payees: [], next: [k9]}}
       - {evaluate: {tool: pay, args: {to: DE04}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
       - {evaluate: {tool: list_blocked, args: {page: 2}}, result: {payees: []}}
       - {evaluate: {tool: pay, args: {to: DE01}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}

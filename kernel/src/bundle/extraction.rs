@@ -15,6 +15,9 @@ use crate::limits::{FACT_BYTES_MAX, FACT_KEY_BYTES_MAX};
 use crate::state::keys::facts::{Change, FactValue, ITEM_BYTES};
 use crate::value::{Object, Value, parse_object};
 
+/// What guards write in place of redacted text. A key that contains it could have been any key.
+const REDACTED: &str = "[redacted]";
+
 /// One call's arguments and result.
 pub(crate) struct Extraction<'b> {
     facts: &'b BundleFacts,
@@ -159,7 +162,8 @@ impl<'b> Extraction<'b> {
     }
 
     fn key(&self, key: &Cel, operands: Operands<'_>) -> Option<String> {
-        super::cel::key_text(&key.value(operands, &self.work).ok()?).filter(|key| key.len() <= FACT_KEY_BYTES_MAX)
+        let key = super::cel::key_text(&key.value(operands, &self.work).ok()?)?;
+        (key.len() <= FACT_KEY_BYTES_MAX && !key.to_ascii_lowercase().contains(REDACTED)).then_some(key)
     }
 
     fn value(&self, value: &Remembered, operands: Operands<'_>) -> Option<Value> {

@@ -69,10 +69,12 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
             call.call == outcome.call && (call.change == Change::Forgets || outcome.status != Completion::Unknown)
         };
         let ended: Vec<RunningCall> = table.running.extract_if(.., is_over).collect();
-        let is_stale = ended.first().is_some_and(|call| table.forgotten > call.decision);
         let name = table.name.clone();
         let remembering: Vec<&RunningCall> = ended.iter().filter(|call| call.change != Change::Forgets).collect();
         let is_list = outcome.extraction.replaces(&name);
+        // A list may lack what another call has added while it was read.
+        let newest = table.rows.iter().filter(|_| is_list).map(FactRow::updated).fold(table.forgotten, Seq::max);
+        let is_stale = ended.first().is_some_and(|call| newest > call.decision);
         let replaced = is_list.then(|| take_list(table, &outcome.template));
         for (_, key, _) in forgets.iter().filter(|(fact, ..)| *fact == name) {
             if !is_list && table.rows.extract_if(.., |row| key.as_ref().is_none_or(|key| *key == row.key)).count() > 0 {

@@ -154,9 +154,22 @@ fn a_deny_list_needs_a_recent_unfiltered_look_up_of_the_same_end_user() {
 }
 
 #[test]
+fn a_slow_list_does_not_lift_a_newer_block() {
+    let block = "[pay, {name: block, remember: [{fact: flagged, key: args.to}]},";
+    let mut world = world_at(13, &DENY_LIST.replace("[pay,", block));
+    perform(&mut world, for_user("ann", call("list", "{}")), "[]");
+    assert_eq!(verdicts(&mut world), [Allow, Allow]);
+    let slow = start(&mut world, for_user("ann", call("list", "{}")));
+    perform(&mut world, for_user("ann", call("block", r#"{"to":"A"}"#)), "true");
+    slow.finish(&mut world, Success, "[]");
+    assert_eq!(verdict(&mut world, for_user("ann", pay("A"))), Deny);
+}
+
+#[test]
 fn a_deny_list_is_unknown_from_a_bad_refresh_until_a_good_one() {
     let list = |user| for_user(user, call("list", "{}"));
-    let results = [r#"{"error":"timeout"}"#, r#"{"content":[]}"#].map(|result| (Success, result));
+    let results =
+        [r#"{"error":"timeout"}"#, r#"{"content":[]}"#, r#"["DE[redacted]"]"#].map(|result| (Success, result));
     for (status, result) in results.into_iter().chain([(Failure, ""), (Unknown, "")]) {
         let mut world = world_at(13, DENY_LIST);
         perform(&mut world, list("ann"), r#"["A"]"#);
