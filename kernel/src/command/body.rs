@@ -267,7 +267,7 @@ impl CommandBody {
             CommandBody::Execution(asked) if asked.outcome() == Some(Completion::Suspended) => return 13,
             CommandBody::Run(asked) if asked.records_user_input() => return 13,
             CommandBody::RegisterCredential(new) if new.role == Role::Reviewer => return 13,
-            CommandBody::Identity(asked) if asked.names_reviewer() => return 13,
+            CommandBody::Identity(asked) if asked.needs_version_13() => return 13,
             _ => {}
         }
         if let CommandBody::Control(control) = self

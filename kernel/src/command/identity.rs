@@ -114,10 +114,13 @@ impl IdentityCommand {
         }
     }
 
-    /// Whether it names the role of a reviewer, which programs without kernel version 13 cannot read.
-    pub(super) fn names_reviewer(&self) -> bool {
+    /// Whether it has what only kernel version 13 accepts in an older command: the role of a reviewer, or a `*` inside a subject pattern.
+    pub(super) fn needs_version_13(&self) -> bool {
         match self {
-            IdentityCommand::SetIssuer { issuer, .. } => issuer.roles.iter().any(|it| it.role == Role::Reviewer),
+            IdentityCommand::SetIssuer { issuer, .. } => {
+                issuer.roles.iter().any(|it| it.role == Role::Reviewer)
+                    || issuer.subjects.iter().any(|it| is_text(it) && !is_pattern(it))
+            }
             IdentityCommand::RegisterExpiring { credential, .. } => credential.role == Role::Reviewer,
             other => other.token().is_some_and(|token| token.role == Role::Reviewer),
         }
@@ -251,8 +254,8 @@ impl FieldRule<Issuer> for Plain {
         require(is_text(&issuer.audience), "audience", TEXT)?;
         require(is_text(&issuer.subject_claim), "subject_claim", TEXT)?;
         require(is_line(&issuer.trusted_email_claim), "trusted_email_claim", TEXT)?;
-        let holds = (1..=ISSUER_ITEMS_MAX).contains(&subjects.len()) && subjects.iter().all(|one| is_pattern(one));
-        require(holds, "subjects", "1 to 32 patterns, each with at most one *, at its end")?;
+        let holds = (1..=ISSUER_ITEMS_MAX).contains(&subjects.len()) && subjects.iter().all(|one| is_text(one));
+        require(holds, "subjects", "1 to 32 patterns of 1 to 256 bytes, without control characters")?;
         let holds = issuer.subject_prefix.is_empty() || is_name(&issuer.subject_prefix, NAME_BYTES_MAX);
         require(holds, "subject_prefix", "at most 128 letters, digits or . _ : / @ # -")?;
         let holds = required.iter().all(|(claim, value)| is_text(claim) && is_pattern(value));

@@ -89,7 +89,11 @@ fn require_own_subjects(
         let names_people = issuer.roles.iter().any(|mapping| is_personal(state, mapping.role));
         issuer.subject_patterns().filter(|_| names_people).collect()
     };
-    let covers = |one: &str, other: &str| matches_pattern(one, other.trim_end_matches('*'));
+    let covers = |one: &str, other: &str| {
+        // Only what precedes the first `*` keeps two providers apart.
+        let start = other.split('*').next().unwrap_or_default();
+        one.split_once('*').map_or(one == start, |(own, _)| start.starts_with(own))
+    };
     // The issuers of a provider that moves are changed one at a time.
     let is_same_provider = |other: &Issuer| {
         other.url == issuer.url
@@ -145,7 +149,9 @@ fn exchange<S: StateRead>(
     }
     let mut grants = if is_person { grants.clone() } else { TokenGrants::default() };
     // Before kernel version 13, two providers could be trusted with the same subjects for other roles.
-    grants.links.retain(|_| has_duties(role) || role == Role::Operator);
+    if is_person && !has_duties(role) && require_own_subjects(ctx.state, (tenant, &record), issuer, &options).is_err() {
+        grants.links.clear();
+    }
     let linked = if knows_people { new_links(ctx.state, token, &grants)? } else { Vec::new() };
     // The tokens of an agent that many users share, under a claim such as `client_id`, name whoever it acts for.
     let is_account = ["sub", "oid", "email", &issuer.trusted_email_claim].contains(&issuer.subject_claim.as_str());

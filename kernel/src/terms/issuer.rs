@@ -109,15 +109,18 @@ impl Issuer {
     /// The patterns of its credentials' subjects: escaped, and with the prefix.
     pub fn subject_patterns(&self) -> impl Iterator<Item = String> {
         self.subjects.iter().map(|pattern| {
-            let (stem, star) = pattern.strip_suffix('*').map_or((pattern.as_str(), ""), |stem| (stem, "*"));
-            format!("{}{}{star}", self.subject_prefix, escaped(stem))
+            let parts: Vec<String> = pattern.split('*').map(escaped).collect();
+            format!("{}{}", self.subject_prefix, parts.join("*"))
         })
     }
 }
 
-/// Whether a text equals a pattern or, if the pattern ends in `*`, begins with the rest of it.
+/// Whether a text matches a pattern, in which each `*` stands for any text.
 pub fn matches_pattern(pattern: &str, text: &str) -> bool {
-    pattern.strip_suffix('*').map_or(pattern == text, |prefix| text.starts_with(prefix))
+    let Some((start, rest)) = pattern.split_once('*') else { return pattern == text };
+    let (middle, end) = rest.rsplit_once('*').unwrap_or(("", rest));
+    let between = text.strip_prefix(start).and_then(|text| text.strip_suffix(end));
+    between.and_then(|text| middle.split('*').try_fold(text, |left, part| Some(left.split_once(part)?.1))).is_some()
 }
 
 /// The name of an exchanged credential. It commits to the role, the subject and the issuer's terms, which can therefore be checked after the

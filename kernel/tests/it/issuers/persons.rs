@@ -421,3 +421,39 @@ fn a_claim_that_looks_escaped_or_an_auditors_issuer_takes_no_other_subject() {
     audit.roles.retain(|mapping| mapping.role == Role::Auditor);
     assert_eq!(world.refused(admin("acme"), set("acme", audit)).name(), "MALFORMED");
 }
+
+#[test]
+fn a_subject_pattern_can_have_stars_inside() {
+    let ci = |subjects: &str| Issuer { subjects: vec![subjects.into()], ..provider("ci") };
+    let mut world = world(1_301);
+    let command = set("acme", ci("repo:corp/*:ref:*|main"));
+    assert_eq!(world.refused(admin("acme"), command.clone()), Refusal::NeedsKernel { version: 13 });
+    upgrade(&mut world, 13);
+    world.must(admin("acme"), command);
+    for (name, is_accepted) in [
+        ("corp/a:ref:x#7Cmain", true),
+        ("corp/a:ref:x#7Cmain2", false),
+        ("corp/a:x#7Cmain", false),
+        ("other/a:ref:#7Cmain", false),
+    ] {
+        let subject = format!("ci:repo:{name}");
+        let (body, _) = signing_in(&world, ("acme", &subject, Role::Approver), None, TokenGrants::default());
+        assert_eq!(!matches!(world.send(node(), body), CommandAnswer::Refused(_)), is_accepted, "{name}");
+    }
+    let other = Issuer { name: "other".into(), url: "https://other.example".into(), ..ci("repo:*/a:ref:*") };
+    assert_eq!(world.refused(admin("acme"), set("acme", other)).name(), "MALFORMED", "both can match one subject");
+    replays(&world);
+}
+
+#[test]
+fn the_switch_ends_an_auditors_credential_under_another_prefix() {
+    let mut world = staffed("required: 1", "");
+    let audit = Issuer { url: provider("staff").url, ..provider("audit") };
+    world.must(admin("acme"), trust("acme", audit, |_| {}));
+    let account = || TokenGrants::new(vec![claim_link(&tenant("acme"), "url", "sub", "ada")], Vec::new());
+    let auditor = sign_in_as(&mut world, "audit:ada", Role::Auditor, None, account());
+    sign_in_as(&mut world, "staff:ada", Role::Approver, None, account());
+    assert!(is_valid(&world, &auditor));
+    disable(&mut world, "acme", "staff:ada");
+    assert!(!is_valid(&world, &auditor));
+}
