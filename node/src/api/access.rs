@@ -44,7 +44,8 @@ impl Api {
     /// The caller of a credential that is registered, not revoked and not lapsed.
     pub(super) fn valid_caller(&self, token: &Hash, credential: Option<&CredentialRecord>) -> Result<Caller, ApiError> {
         let caller = auth::caller(credential)?;
-        match Lapse::of(self.node.store().view().as_ref(), &caller.tenant, *token, || self.node.now()) {
+        let lapse = |known| Lapse::of_credential(self.node.store().view().as_ref(), known, *token, || self.node.now());
+        match credential.and_then(lapse) {
             None => {
                 if !caller.credential.starts_with(EXCHANGED_PREFIX) {
                     self.node.last_uses.note(token, || self.node.now());

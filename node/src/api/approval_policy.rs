@@ -2,6 +2,7 @@
 
 use assent_kernel::bundle::opa;
 use assent_kernel::command::{Caller, Role};
+use assent_kernel::decide::caller_roles;
 use assent_kernel::decide::people::may_be_same;
 use assent_kernel::state::keys::ApprovalRecord;
 use assent_kernel::state::{Record, StateKey, StateRead};
@@ -21,8 +22,10 @@ pub(super) fn read(
     tenant: &TenantId,
     id: &str,
 ) -> Result<ApprovalPolicyResponse, ApiError> {
-    if !matches!(caller.role, Role::Approver | Role::TenantAdmin | Role::Auditor) {
-        return Err(ApiError::forbidden("only approvers, tenant admins and auditors may read an approval's policy"));
+    if !matches!(caller.role, Role::Approver | Role::TenantAdmin | Role::Auditor | Role::Reviewer) {
+        return Err(ApiError::forbidden(
+            "only approvers, reviewers, tenant admins and auditors may read an approval's policy",
+        ));
     }
     let record = state.get(&StateKey::Approval(tenant.clone(), id.to_owned()));
     let Some(Record::Approval(approval)) = record.as_deref() else {
@@ -35,7 +38,6 @@ pub(super) fn read(
     let lists = |section| documents.iter().filter_map(move |document| document.get(section)?.as_array());
     let tool = lists("tools").flatten().find(|tool| text(tool, "name") == Some(approval.tool.as_str()));
     let bundle = state.bundle(&active.bundle);
-    let roles = bundle.as_deref().zip(caller.subject.as_deref()).map(|(bundle, subject)| bundle.roles(subject));
     let declared = subjects(approval).filter_map(|subject| Some(bundle.as_deref()?.owner(subject)?.to_owned()));
     let registered = subjects(approval).filter_map(|subject| registered_owner(state, tenant, subject));
     let mut owners: Vec<String> = declared.chain(registered).collect();
@@ -49,7 +51,7 @@ pub(super) fn read(
     Ok(ApprovalPolicyResponse {
         tool: tool.map(declaration).unwrap_or_default(),
         reasons: lists("rules").flat_map(|rules| rules.iter().zip(1..)).filter_map(reason).collect(),
-        caller_roles: roles.into_iter().flatten().map(str::to_owned).collect(),
+        caller_roles: caller_roles(state, caller, &approval.environment),
         owners,
     })
 }
@@ -84,7 +86,7 @@ fn text<'a>(item: &'a Value, key: &str) -> Option<&'a str> {
 
 /// A tool's declaration as JSON, without the keys that name resources or costs.
 fn declaration(tool: &Value) -> String {
-    let keys = ["description", "category", "risk_tier", "inputs", "schema"];
+    let keys = ["description", "summary", "category", "risk_tier", "inputs", "schema"];
     Value::Object(keys.into_iter().filter_map(|key| Some((key.to_owned(), tool.get(key)?.clone()))).collect())
         .to_string()
 }

@@ -6,6 +6,7 @@
 mod access;
 pub mod admin;
 mod approval_policy;
+mod approvals;
 mod archive;
 pub mod auth;
 mod authors;
@@ -45,6 +46,7 @@ mod observed;
 mod offboarding;
 mod payloads;
 pub mod peer_service;
+mod people;
 mod process;
 pub mod proofs;
 mod query;

@@ -49,7 +49,7 @@ pub(crate) fn is_protective(body: &CommandBody) -> bool {
 /// The token of a token exchange.
 pub(crate) fn exchanged_token(body: &CommandBody) -> Option<&VerifiedToken> {
     let CommandBody::Identity(command) = body else { return None };
-    if let IdentityCommand::ExchangeToken(token) = &**command { Some(token) } else { None }
+    command.token()
 }
 
 /// How much of its tenant's share a command may use; `None` if it may use none.

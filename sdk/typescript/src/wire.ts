@@ -246,6 +246,12 @@ export interface ApprovalInfo {
   approval_id?: string;
   /** end-user or run, if only a call for the same end user or in the same run can use it. */
   binding?: string;
+  /** What was left of each budget that the call would be charged to, when it escalated. Only for those who see `inputs`. */
+  budgets: Array<string>;
+  /** While pending: whether the caller, under any of its subjects, has agreed. */
+  caller_agreed: boolean;
+  /** While pending: the roles in which the caller can vote; empty if it cannot. */
+  caller_roles: Array<string>;
   /** Its recorded claims. */
   claims: Array<Detail>;
   conditions: Array<string>;
@@ -274,6 +280,10 @@ export interface ApprovalInfo {
   reasons: Array<string>;
   /** The number of approvers who must agree. */
   required: number;
+  /** Those of them who have agreed. They are not in `agreed`. */
+  reviewed_by: Array<string>;
+  /** The automated reviewers who must agree. They are not in `roles`, and do not count towards `required`. */
+  reviewers: Array<string>;
   /** Roles that must each be held by one of the approvers; empty for any approver. */
   roles: Array<string>;
   run_id?: string;
@@ -431,6 +441,8 @@ export interface FactReference {
   key?: string;
   /** Position of the outcome or step that supplied it; 0 for a whole table, or if the key was absent. */
   seq: number;
+  /** The value that the policy read, as JSON; empty if it was absent, or is a whole table or a message. */
+  value?: string;
 }
 
 /** The remainder of a caller's own budgets; an absent budget is unlimited. */

@@ -63,6 +63,7 @@ impl<'a> Play<'a> {
         super::queries::queries(self).await;
         super::queries::signers(self).await;
         super::queries::identities(self).await;
+        super::queries::people(self).await;
         super::queries::retention(self).await;
         super::queries::quotas(self).await;
         self.cluster().await;

@@ -106,6 +106,22 @@ pub async fn identities(play: &mut Play<'_>) {
         .await;
 }
 
+/// Links, names and owners.
+pub async fn people(play: &mut Play<'_>) {
+    let (tenant, subject) = (play.own(), "o'neil+x@example.com");
+    let link = json!({"tenant": tenant, "subject": subject, "other": "staff:auth0|1"});
+    play.refused("Control.LinkSubjects", "approver", link.clone(), "ROLE_NOT_PERMITTED").await;
+    play.ok("Control.LinkSubjects", "admin", link.clone()).await;
+    play.refused("Control.LinkSubjects", "admin", link, "UNCHANGED").await;
+    play.ok("Control.NamePerson", "admin", json!({"tenant": tenant, "subject": subject, "display_name": "Ó Néill"}))
+        .await;
+    play.ok("Control.SetOwner", "admin", json!({"tenant": tenant, "subject": "agent-2", "owner": subject})).await;
+    let person = play.ok("State.People", "auditor", json!({"subject": "staff:auth0|1"})).await["people"][0].take();
+    assert!(person["display_name"] == "Ó Néill" && person["linked"] == json!(["o#27neil#2Bx@example.com"]), "{person}");
+    play.refused("State.People", "agents", json!({}), "FORBIDDEN").await;
+    play.ok("Control.UnlinkSubject", "admin", json!({"tenant": tenant, "subject": subject})).await;
+}
+
 /// Holds, opt-ins and off-boarding, for a separate tenant.
 pub async fn retention(play: &mut Play<'_>) {
     let tenant = format!("{}-leaver", play.own());

@@ -1,9 +1,11 @@
 //! Records of the state on the wire; `None` for those that a list's filters leave out.
 
 use assent_kernel::command::{KillTarget, SignalScope, TenantSettings};
-use assent_kernel::state::keys::{ApprovalStatus, CredentialTermsRecord, Lapse, OutstandingRecord};
+use assent_kernel::state::keys::{ApprovalStatus, CredentialTermsRecord, Lapse, OutstandingRecord, Vote};
 use assent_kernel::state::{Record, StateKey, StateRead};
+use assent_kernel::terms::issuer::EXCHANGED_PREFIX;
 use assent_ledger::ids::{Seq, TenantId, Time};
+use assent_ledger::subject::reviewer_of;
 use assent_proto::v1;
 use assent_proto::v1::ListRequest;
 
@@ -54,6 +56,7 @@ pub fn approval(request: &ListRequest, approval_id: String, record: Record) -> O
     {
         return None;
     }
+    let (agreed, reviewed_by) = voters(&approval.votes);
     Some(v1::ApprovalInfo {
         approval_id,
         status: approval.status.name().to_owned(),
@@ -63,14 +66,26 @@ pub fn approval(request: &ListRequest, approval_id: String, record: Record) -> O
         run_id: approval.run_id.unwrap_or_default(),
         environment: approval.environment,
         tool: approval.tool,
-        roles: approval.roles,
+        reviewers: approval.roles.iter().filter_map(|role| reviewer_of(role)).map(str::to_owned).collect(),
+        roles: approval.roles.into_iter().filter(|role| reviewer_of(role).is_none()).collect(),
         required: approval.required,
         fields: approval.fields,
         expires: approval.expires.to_string(),
-        agreed: approval.votes.into_iter().map(|vote| vote.approver).collect(),
+        agreed,
+        reviewed_by,
         conditions: approval.conditions,
         ..v1::ApprovalInfo::default()
     })
+}
+
+/// The people among some voters, and the automated reviewers.
+pub(crate) fn voters<'a>(votes: impl IntoIterator<Item = &'a Vote>) -> (Vec<String>, Vec<String>) {
+    let (mut people, mut reviewers) = (Vec::new(), Vec::new());
+    for vote in votes {
+        let is_review = vote.roles.iter().any(|role| reviewer_of(role).is_some());
+        if is_review { &mut reviewers } else { &mut people }.push(vote.approver.clone());
+    }
+    (people, reviewers)
 }
 
 /// A lease.
@@ -159,7 +174,9 @@ pub fn credential_at(
     let Record::Credential(credential) = &*record else { return None };
     let subject = credential.subject.clone().unwrap_or_default();
     let terms = CredentialTermsRecord::of(state, name.token_hash);
-    let expired = Lapse::of(state, &credential.tenant, name.token_hash, || now).is_some();
+    // A disabled person's static credential has not ended: enabling them restores it.
+    let has_ended = |lapse| lapse != Lapse::Disabled || credential.name.starts_with(EXCHANGED_PREFIX);
+    let expired = Lapse::of(state, &credential.tenant, name.token_hash, || now).is_some_and(has_ended);
     let status = match (credential.revoked, expired) {
         (true, _) => "revoked",
         (false, true) => "expired",

@@ -71,7 +71,7 @@ fn may_add(command: &Command) -> Option<(Quota, Key)> {
         }
         CommandBody::RegisterCredential(_) => Quota::Credentials,
         CommandBody::Identity(identity)
-            if matches!(**identity, IdentityCommand::ExchangeToken(_) | IdentityCommand::RegisterExpiring { .. }) =>
+            if identity.token().is_some() || matches!(**identity, IdentityCommand::RegisterExpiring { .. }) =>
         {
             Quota::Credentials
         }

@@ -20,6 +20,7 @@ pub(super) fn entries(view: &Generation) -> Result<BTreeSet<Seq>, StoreError> {
         StateKey::Approval,
         StateKey::ApprovalDetails,
         StateKey::DecisionStatus,
+        StateKey::Person,
     ];
     let others = [
         StateKey::Outstanding(0),
@@ -37,6 +38,7 @@ pub(super) fn entries(view: &Generation) -> Result<BTreeSet<Seq>, StoreError> {
                 (_, Record::Approval(approval)) => entries.extend(approval.votes.iter().map(|vote| vote.seq)),
                 (_, Record::ApprovalDetails(details)) => entries.extend(details.question.iter().chain(&details.answer)),
                 (_, Record::DecisionStatus(status)) => entries.extend(status.replaced.as_ref().map(|later| later.seq)),
+                (_, Record::Person(person)) => entries.extend(person.name_entry),
                 (_, Record::RefusedCall(refusal)) => entries.push(refusal.entry),
                 (StateKey::Outstanding(seq) | StateKey::Derived(_, seq), _) => entries.push(Seq(*seq)),
                 _ => {}

@@ -22,6 +22,7 @@ class FactReference(TypedDict, total=False):
     fact: str
     key: str
     seq: Required[int]
+    value: str
 
 
 class ApprovalInfo(TypedDict, total=False):
@@ -29,6 +30,9 @@ class ApprovalInfo(TypedDict, total=False):
     answer: str
     approval_id: str
     binding: str
+    budgets: Required[list[str]]
+    caller_agreed: Required[bool]
+    caller_roles: Required[list[str]]
     claims: Required[list[Detail]]
     conditions: Required[list[str]]
     decision_id: str
@@ -45,6 +49,8 @@ class ApprovalInfo(TypedDict, total=False):
     question: str
     reasons: Required[list[str]]
     required: Required[int]
+    reviewed_by: Required[list[str]]
+    reviewers: Required[list[str]]
     roles: Required[list[str]]
     run_id: str
     signatures_required: Required[bool]
