@@ -45,16 +45,26 @@ scenarios:
   - name: Never pay a blocked payee
     steps:
       - {evaluate: {tool: pay, args: {to: DE02}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
-      - {evaluate: {tool: list_blocked}, result: {payees: [DE01]}}
+      - {evaluate: {tool: list_blocked}, result: {payees: [DE01], total: 1}}
       - {evaluate: {tool: pay, args: {to: DE02}}, expect: {verdict: allow}}
       - {evaluate: {tool: pay, args: {to: de01}}, expect: {verdict: deny, codes: [RULE_DENIED]}}
       - {evaluate: {tool: pay, args: {to: "DE01 "}}, expect: {verdict: deny, codes: [ARGUMENTS_INVALID]}}
       - advance: {seconds: 660}
       - {evaluate: {tool: pay, args: {to: DE03}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
-      - {evaluate: {tool: list_blocked}, result: {payees: [], next: [k9]}}
+      - {evaluate: {tool: list_blocked}, result: {payees: [DE09], total: 2}}
       - {evaluate: {tool: pay, args: {to: DE04}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
-      - {evaluate: {tool: list_blocked, args: {page: 2}}, result: {payees: []}}
+      - {evaluate: {tool: list_blocked, args: {page: 2}}, result: {payees: [], total: 0}}
       - {evaluate: {tool: pay, args: {to: DE01}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
+      - {evaluate: {tool: list_blocked}, result: {payees: [], has_more: true}}
+      - {evaluate: {tool: pay, args: {to: DE05}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
+      - {evaluate: {tool: list_blocked}, result: {error: timeout, payees: [], total: 0}}
+      - {evaluate: {tool: pay, args: {to: DE06}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
+      - {evaluate: {tool: list_blocked}, result: {payees: ["DE07 "], total: 1}}
+      - {evaluate: {tool: pay, args: {to: DE07}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
+      - {evaluate: {tool: list_blocked}, result: {payees: [], total: 0}}
+      - {evaluate: {tool: pay, args: {to: DE08}}, expect: {verdict: allow}}
+      - {evaluate: {tool: block, args: {to: DE08}}, result: done}
+      - {evaluate: {tool: pay, args: {to: DE08}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
   - name: Accept returns for 30 days
     steps:
       - {evaluate: {tool: get_order}, result: {id: A-1, delivered_at: "2029-12-02T00:10:00Z"}}
