@@ -228,3 +228,18 @@ async fn a_reviewer_replaces_an_agent_that_voted() {
     let shown = ["automated reviewer  judge has agreed", r#"Pay "1,800.00""#, "n = 180000"];
     git.expect(&format!("{admin} approval show {id}"), 0, &shown).await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_moved_link_merges_no_people_and_pruning_follows_a_chain() {
+    let git = Repository::create("apply-links").await;
+    let principals = |list: &str| git.write("one.yaml", &format!("tenants: {{one: {{principals: [{list}]}}}}"));
+    principals("{subject: a, linked: [b]}");
+    git.expect("apply -f git", 0, &["link b"]).await;
+    principals("{subject: a, linked: []}, {subject: d, linked: [b]}");
+    git.expect("apply -f git", 1, &["it would be one person with d"]).await;
+    git.expect("--json principal list --subject a --tenant one", 0, &[r#""linked":["b"]"#]).await;
+    git.expect("principal link b c --tenant one", 0, &[]).await;
+    principals("{subject: a, linked: []}");
+    git.expect("apply -f git --prune", 0, &["link b: unlink it from a", "link c: unlink it from a"]).await;
+    git.expect("--json principal list --subject a --tenant one", 0, &[r#""linked":[]"#]).await;
+}

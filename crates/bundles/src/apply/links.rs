@@ -26,13 +26,17 @@ impl<'a> Persons<'a> {
     pub fn of(roster: &'a Roster, declared: &[Principal]) -> Persons<'a> {
         let mut persons = Persons { roster, changed: BTreeMap::new() };
         for (subject, other) in declared.iter().flat_map(Principal::links) {
-            // An oversized person is a conflict, and copying one for each of its subjects takes quadratic time.
-            let joined = persons.joined(subject, other);
-            if joined.len() <= SUBJECTS_MAX * SUBJECTS_MAX {
-                persons.set(&joined);
-            }
+            persons.join(subject, other);
         }
         persons
+    }
+
+    fn join(&mut self, subject: &str, other: &str) {
+        // An oversized person is a conflict, and copying one for each of its subjects takes quadratic time.
+        let joined = self.joined(subject, other);
+        if joined.len() <= SUBJECTS_MAX * SUBJECTS_MAX {
+            self.set(&joined);
+        }
     }
 
     fn joined(&self, subject: &str, other: &str) -> BTreeSet<String> {
@@ -48,6 +52,31 @@ impl<'a> Persons<'a> {
         self.changed.extend(person.iter().map(|subject| (subject.clone(), person.clone())));
     }
 
+    /// Two principals that the files keep apart, each with its list of links, must not become or remain one person.
+    fn refuse_merges(&self, plan: &mut Plan<'_>, scope: Scope<'_>, declared: &[&Principal]) {
+        let mut filed = Persons { roster: self.roster, changed: BTreeMap::new() };
+        let links = || declared.iter().flat_map(|principal| principal.links());
+        let with_list = declared.iter().filter(|principal| principal.linked.is_some());
+        let with_list: BTreeSet<&str> = with_list.map(|principal| principal.subject.as_str()).collect();
+        for subject in links().map(|(_, other)| other).chain(with_list.iter().copied()) {
+            filed.set(&BTreeSet::from([subject.to_owned()]));
+        }
+        for (subject, other) in links() {
+            filed.join(subject, other);
+        }
+        for subject in &with_list {
+            let others = &self.subjects_of(subject) - &filed.subjects_of(subject);
+            if let Some(other) =
+                others.iter().find(|other| other.as_str() > *subject && with_list.contains(other.as_str()))
+            {
+                let detail = format!(
+                    "it would be one person with {other}; list that link, or run `assent principal unlink` first"
+                );
+                plan.conflict(scope.resource("principal", subject), detail);
+            }
+        }
+    }
+
     /// Plans the links that an admin made and that the files omit, for the enabled principals that have a list of links.
     pub async fn prune(
         &mut self,
@@ -57,6 +86,7 @@ impl<'a> Persons<'a> {
     ) -> Result<(), ApplyError> {
         let links = declared.iter().flat_map(|principal| principal.links());
         let listed: BTreeSet<&str> = links.flat_map(|(subject, other)| [subject, other]).collect();
+        self.refuse_merges(plan, scope, declared);
         let (mut by_admins, mut seen) = (None, BTreeSet::new());
         for principal in declared.iter().filter(|principal| principal.linked.is_some()) {
             let mut person = self.subjects_of(&principal.subject);
@@ -69,12 +99,13 @@ impl<'a> Persons<'a> {
                 Some(links) => links,
                 None => by_admins.insert(made_by_admins(plan.ledger, scope.tenant).await?),
             };
-            let stays = &person - &unlisted;
-            let joins = |subject: &String, (one, other): &(String, String)| {
-                (one == subject && stays.contains(other)) || (other == subject && stays.contains(one))
-            };
-            let manual: Vec<_> =
-                unlisted.iter().filter(|subject| links.iter().any(|link| joins(subject, link))).collect();
+            let mut reached = &person - &unlisted;
+            while let Some((one, other)) =
+                links.iter().find(|(one, other)| reached.contains(one) != reached.contains(other))
+            {
+                reached.extend([one.clone(), other.clone()]);
+            }
+            let manual: Vec<_> = unlisted.intersection(&reached).collect();
             for &subject in &manual {
                 let resource = scope.resource("link", subject);
                 if manual.len() < unlisted.len()
@@ -156,7 +187,12 @@ async fn made_by_admins(ledger: Ledger<'_>, tenant: &str) -> Result<Vec<(String,
         let body = EntryView::parse(&record.leaf).ok().and_then(|entry| serde_json::from_str(entry.body).ok());
         match body.ok_or_else(|| ClientError::Protocol(format!("entry {} is malformed", record.seq)))? {
             LinkChange { subject, other: Some(other) } => links.push((subject, other)),
-            LinkChange { subject, other: None } => links.retain(|(one, other)| *one != subject && *other != subject),
+            LinkChange { subject, other: None } => {
+                // The subjects that it joined stay linked to each other.
+                let ended = links.extract_if(.., |(one, other)| *one == subject || *other == subject);
+                let rest: Vec<_> = ended.map(|(one, other)| if one == subject { other } else { one }).collect();
+                links.extend(rest.iter().cloned().zip(rest.iter().skip(1).cloned()));
+            }
         }
     }
     Ok(links)
