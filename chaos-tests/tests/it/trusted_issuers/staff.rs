@@ -283,6 +283,9 @@ async fn a_chosen_name_does_not_take_the_subject_of_another_account() {
         rig.sign_in("ada", account("ada", &[])).await;
         refused(&rig.sign_in_to(TENANT, "eve", named("eve", "id-ada")).await, "belongs to another account");
         rig.sign_in("eve", named("eve", "eve")).await;
+        // Her token shows the account even if that issuer no longer accepts it.
+        let terms = "--audience staff --subject id-bob --subject-prefix staff: --role approver";
+        rig.assent(&format!("issuer set staff --url {} {terms}", rig.provider.url)).await;
         rig.sign_in("ada", named("ada", "id-ada")).await;
     }
 }

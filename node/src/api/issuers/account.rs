@@ -15,8 +15,8 @@ use super::person::{account_claim, is_unverified, subject};
 
 /// What the issuers of one provider call the bearer of a token.
 pub struct Account {
-    /// The issuers for people whose subjects are accounts, each with the subject that it would give the token.
-    subjects: Vec<(String, Option<String>)>,
+    /// The issuers for people whose subjects are accounts, each with the subject that it would give the token, and whether its patterns match.
+    subjects: Vec<(String, Option<(String, bool)>)>,
     /// Whether the subjects of the issuer that accepted the token are accounts.
     is_subject: bool,
 }
@@ -26,7 +26,7 @@ impl Account {
         let subject_at = |issuer: &Issuer| {
             let claim = subject(jwt, issuer).filter(|_| !is_unverified(jwt, issuer, &issuer.subject_claim))?;
             let matches = issuer.subjects.iter().any(|pattern| matches_pattern(pattern, &claim));
-            matches.then(|| format!("{}{}", issuer.subject_prefix, escaped(&claim)))
+            Some((format!("{}{}", issuer.subject_prefix, escaped(&claim)), matches))
         };
         let names_people =
             |issuer: &Issuer| issuer.roles.iter().any(|it| !matches!(it.role, Role::Agent | Role::Reviewer));
@@ -43,17 +43,17 @@ impl Account {
             PersonRecord::of(state, tenant, subject).sign_in.map(|(issuer, _)| issuer),
             HolderRecord::of(state, tenant, subject).and_then(|holder| Some(holder.person?.issuer)),
         ];
-        let is_taken = self
-            .subjects
-            .iter()
-            .any(|(issuer, own)| own.as_ref() != Some(subject) && latest.iter().flatten().any(|known| known == issuer));
+        let is_taken = self.subjects.iter().any(|(issuer, own)| {
+            own.as_ref().is_none_or(|(own, _)| own != subject) && latest.iter().flatten().any(|known| known == issuer)
+        });
         if is_taken && !self.is_subject {
             return Err(Refusal::TokenRefused { reason: TokenError::SubjectTaken.to_string() });
         }
         // The tokens of an agent that many users share name whoever it acts for.
         let is_stoppable = knows_people(state) && (self.is_subject || token.role != Role::Agent);
-        let is_disabled = self.subjects.iter().filter_map(|(_, other)| other.as_deref()).any(|other| {
-            !PersonRecord::of(state, tenant, other).is_separate
+        let is_disabled = self.subjects.iter().filter_map(|(_, other)| other.as_ref()).any(|(other, matches)| {
+            *matches
+                && !PersonRecord::of(state, tenant, other).is_separate
                 && Person::of(state, tenant, other).disabled_by(state, tenant).is_some()
         });
         if is_stoppable && is_disabled && !PersonRecord::of(state, tenant, subject).is_separate {
