@@ -89,5 +89,7 @@ fn line(budget: &Budget, holder: &str, unit: Option<&str>, used: Amount, amount:
     let window = budget.counter_terms().map_or(budget.period.name(), |terms| &terms.window_text);
     let subject = holder.split_once(':').filter(|_| budget.scope == Scope::Principal);
     let whose = subject.map(|(_, subject)| format!(" for {subject}")).unwrap_or_default();
-    format!("{id}: {left} of {limit}{unit} left{whose} ({window}); this call needs {amount}")
+    let over = Some(used.minus(Amount::whole(limit))).filter(|over| *over > Amount::default());
+    let over = over.map(|over| format!(", already {over} over")).unwrap_or_default();
+    format!("{id}: {left} of {limit}{unit} left{whose} ({window}){over}; this call needs {amount}")
 }

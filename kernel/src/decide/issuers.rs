@@ -148,14 +148,16 @@ fn exchange<S: StateRead>(
         return Err(Refusal::TokenRefused { reason: "the issuer does not give this policy role".to_owned() });
     }
     let mut grants = if is_person { grants.clone() } else { TokenGrants::default() };
+    let known = PersonRecord::of(ctx.state, tenant, subject);
+    if token_expires < known.narrowed_until {
+        grants.policy_roles.retain(|role| known.policy_roles.contains(&(issuer.name.clone(), role.clone())));
+    }
     // Before kernel version 13, two providers could be trusted with the same subjects for other roles.
     if is_person && !has_duties(role) && require_own_subjects(ctx.state, (tenant, &record), issuer, &options).is_err() {
         grants.links.clear();
     }
     let linked = if knows_people { new_links(ctx.state, token, &grants)? } else { Vec::new() };
-    // The tokens of an agent that many users share, under a claim such as `client_id`, name whoever it acts for.
-    let is_account = ["sub", "oid", "email", &issuer.trusted_email_claim].contains(&issuer.subject_claim.as_str());
-    let aliases = if is_person || is_account || !knows_people { token.aliases.clone() } else { Vec::new() };
+    let aliases = if is_person || names_accounts(issuer) || !knows_people { token.aliases.clone() } else { Vec::new() };
     let longest = Time(ctx.now.0.saturating_add(u64::from(issuer.lifetime_seconds) * 1_000_000));
     let expires = longest.min(if issuer.outlive_token { Time::MAX } else { token_expires });
     let (claims, issuer_url) = (token.claims.clone(), issuer.url.clone());
@@ -175,6 +177,12 @@ fn exchange<S: StateRead>(
         token_hash,
     };
     Ok(vec![ctx.event(tenant, body)])
+}
+
+/// Whether each subject is one account. The tokens of an agent that many users share, under a claim such as `client_id`, name whoever it acts for.
+fn names_accounts(issuer: &Issuer) -> bool {
+    let claim = issuer.subject_claim.as_str();
+    ["sub", "oid", "email"].contains(&claim.strip_prefix('/').unwrap_or(claim)) || claim == issuer.trusted_email_claim
 }
 
 /// The subjects that a token's verified claims link to its own. Refuses the token if it shows a disabled person.

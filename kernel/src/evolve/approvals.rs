@@ -7,6 +7,7 @@ use super::entry::EntryFacts;
 use super::grants::{index_of, put_index};
 use super::{conditions, pending_calls, signing, standing};
 use crate::command::{CallContext, Evaluate};
+use crate::decide::counting_votes;
 use crate::event::{
     ApprovalExpired, ApprovalRequested, ApprovalVoid, CONTEXT_ROLE, END_USER_ROLE, Event, FACTS_ROLE, HitlDecision,
     INPUT_ROLE, MODIFIED_ROLE, PayloadIntent, PolicyDecision, QUESTION_ROLE, QuestionAnswered, SALT_ROLE, VoidReason,
@@ -234,6 +235,10 @@ pub(super) fn answered(state: &mut impl StateWrite, at: &EntryFacts, event: &Eve
             record.conditions.clear();
             conditions::discard(state, tenant, &body.approval);
             modify(state, at, tenant, &body.approval, payload(event, MODIFIED_ROLE));
+        }
+        if has_lifecycle(state) {
+            // A vote that this entry's count omits must not count later, or the entries would not show who granted the approval.
+            record.votes = counting_votes(state, tenant, &body.approval, &record.votes).into_iter().cloned().collect();
         }
         // Somebody whose first word does not count any more may have come back.
         record.votes.retain(|known| known.approver != body.approver);

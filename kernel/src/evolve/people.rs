@@ -99,6 +99,13 @@ pub(crate) fn signed_in(state: &mut impl StateWrite, tenant: &TenantId, body: &C
         person.credential_roles.dedup();
         // An agent's token often lacks the groups of the person whose account it uses.
         if body.role != Role::Agent {
+            if person
+                .policy_roles
+                .iter()
+                .any(|(known, role)| known == issuer && !body.grants.policy_roles.contains(role))
+            {
+                person.narrowed_until = person.narrowed_until.max(body.token_expires);
+            }
             person.policy_roles.retain(|(known, _)| known != issuer && trusted.named(known).is_some());
             person.policy_roles.extend(body.grants.policy_roles.iter().map(|role| (issuer.clone(), role.clone())));
         }

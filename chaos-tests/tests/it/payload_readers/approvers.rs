@@ -165,3 +165,16 @@ async fn the_terms_of_a_signed_vote_have_the_arguments_only_for_those_who_may_re
         assert!(terms(client).await.unwrap().inputs.is_empty() && info.inputs.is_empty() && info.budgets.is_empty());
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_approver_sees_how_far_a_budget_is_already_exceeded() {
+    let real = ledger("approval-overrun").await;
+    let policy = POLICY.replace("key: args.n", "scope: tenant, exceeded: escalate");
+    std::fs::write(real.dir().join("policy.yaml"), policy.replace(", required: 2, reviewer: check", "")).unwrap();
+    done(assent(&real, "policy activate policy.yaml --tenant acme --environment prod").await);
+    let lead = issue(&real, TENANT, ("a", "approver", "lead-a")).await;
+    vote(&lead, &waiting(&real, "crm.pay", 150).await.0, v1::ApprovalAction::Approve).await;
+    waiting(&real, "crm.pay", 150).await;
+    let budgets = listed(&lead, &waiting(&real, "crm.pay", 7).await.0).await.budgets;
+    assert_eq!(budgets, ["sums: 0 of 100 left (day (UTC)), already 50 over; this call needs 7"]);
+}

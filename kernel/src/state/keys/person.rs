@@ -28,6 +28,8 @@ record! {
         pub credential_roles: Vec<Role> as List<Plain, { Role::ALL.len() }>,
         /// Issuers, and the policy roles that each gave at the subject's latest sign-in there.
         pub policy_roles: Vec<(String, String)> as List<Pair<Text<NAME_BYTES_MAX>, Text<NAME_BYTES_MAX>>, { ISSUERS_MAX * ISSUER_ITEMS_MAX }>,
+        /// The latest expiry of a token that took a policy role away. A token that expires earlier is older, and adds no role.
+        pub(crate) narrowed_until: Time,
     }
 
     /// The subjects that go by a name or a claim.

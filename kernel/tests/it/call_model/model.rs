@@ -415,7 +415,7 @@ impl Model {
                 let before = self.voters(at, &request.votes);
                 let is_new = !before.iter().any(|known| self.people.are_one(*known, approver, call.began));
                 if is_new {
-                    request.votes.retain(|(known, _)| *known != approver);
+                    request.votes.retain(|(known, _)| before.contains(known));
                     request.votes.push(cast);
                 }
                 self.calls[at].request = Some(request.clone());

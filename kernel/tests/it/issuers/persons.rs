@@ -457,3 +457,22 @@ fn the_switch_ends_an_auditors_credential_under_another_prefix() {
     disable(&mut world, "acme", "staff:ada");
     assert!(!is_valid(&world, &auditor));
 }
+
+#[test]
+fn neither_an_older_token_nor_a_returning_role_restores_a_vote() {
+    let mut world = staffed("role: treasury, required: 2", "");
+    let approval = ask(&mut world, 1);
+    let grants = TokenGrants::new(Vec::new(), vec!["treasury".into()]);
+    let (older, stale) = signing_in(&world, ("acme", "staff:gil", Role::Approver), None, grants);
+    world.clock += SECOND;
+    let bob = treasurer(&mut world, "staff:bob");
+    let gil = treasurer(&mut world, "staff:gil");
+    assert_eq!(vote(&mut world, &gil, &approval), ApprovalRequired);
+    sign_in(&mut world, "staff:gil", None);
+    world.must(node(), older);
+    assert_eq!(vote(&mut world, &stale, &approval), ApproverNotPermitted);
+    assert_eq!(vote(&mut world, &bob, &approval), ApprovalRequired);
+    let gil = treasurer(&mut world, "staff:gil");
+    assert_eq!(vote(&mut world, &gil, &approval), Approved, "the first vote is gone, so this is no second one");
+    replays(&world);
+}
