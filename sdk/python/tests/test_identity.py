@@ -91,7 +91,7 @@ def test_the_sdk_exchanges_and_renews(pods):
     project(pods)
     assert (asyncio.run(several()), ping(), len(exchanges(pods))) == (["pong"] * 4, "pong", 1)
 
-    # New terms end the credential.
+    # A shorter lifetime ends the credential.
     trust(pods, "--lifetime", "10m")
     assert (asyncio.run(several()), len(exchanges(pods))) == (["pong"] * 4, 2)
     trust(pods, "--lifetime", "3s")
@@ -124,8 +124,8 @@ def test_the_sdk_follows_an_svids_rotation(pods):
 
     keys = ["ec -pkeyopt ec_paramgen_curve:P-256", "ec -pkeyopt ec_paramgen_curve:P-384", "rsa:2048"]
     for count, key in enumerate(keys, 1):
-        # New terms end the credential.
-        terms = ["--url", DOMAIN, "--audience", "assent", "--subject", f"{DOMAIN}/*", "--lifetime", f"{count}h"]
+        # A shorter lifetime ends the credential.
+        terms = ["--url", DOMAIN, "--audience", "assent", "--subject", f"{DOMAIN}/*", "--lifetime", f"{4 - count}h"]
         pods.run("issuer", "set", "spire", "--tenant", "pods", *terms)
         issue_svid(pods.folder, key)
         threading.Timer(0.2, (pods.folder / "next.pem").replace, [pods.folder / "svid.pem"]).start()

@@ -65,7 +65,7 @@ test("the SDK exchanges and renews", async () => {
   project();
   assert.deepEqual([await several(), (await exchanges()).length], [["paid", "paid", "paid"], 1]);
 
-  // New terms end the credential.
+  // A shorter lifetime ends the credential.
   await trust("--lifetime", "10m");
   assert.deepEqual([await several(), (await exchanges()).length], [["paid", "paid", "paid"], 2]);
   await trust("--lifetime", "3s");
@@ -107,8 +107,8 @@ test("the SDK follows an SVID's rotation", async () => {
   );
   const keys = ["ec -pkeyopt ec_paramgen_curve:P-256", "ec -pkeyopt ec_paramgen_curve:P-384", "rsa:2048"];
   for (const [index, key] of keys.entries()) {
-    // New terms end the credential.
-    const terms = ["--url", DOMAIN, "--audience", "assent", "--subject", `${DOMAIN}/*`, "--lifetime", `${index + 1}h`];
+    // A shorter lifetime ends the credential.
+    const terms = ["--url", DOMAIN, "--audience", "assent", "--subject", `${DOMAIN}/*`, "--lifetime", `${4 - index}h`];
     await node.assent("issuer", "set", "spire", "--tenant", "acme", ...terms);
     issueSvid(key);
     setTimeout(() => renameSync(node.path("next.pem"), node.path("svid.pem")), 200);
