@@ -116,7 +116,10 @@ impl DraftState {
         let vote = Vote { approver: name.clone(), roles: record.roles.clone(), credential: name.clone(), seq };
         let required = usize::try_from(record.required).unwrap_or_default();
         record.votes.resize(record.votes.len().max(required), vote);
-        record.votes.iter_mut().for_each(|vote| vote.roles.clone_from(&record.roles));
+        // The kernel checks a vote's roles again, so recorded votes keep theirs if together they suffice.
+        if !record.roles.iter().all(|role| record.votes.iter().any(|vote| vote.roles.contains(role))) {
+            record.votes.iter_mut().for_each(|vote| vote.roles.clone_from(&record.roles));
+        }
         record.status = ApprovalStatus::Used;
         self.put(key, Record::Approval(record));
         let mut details = ApprovalDetailsRecord::of(&self.records, &tenant, approval);
