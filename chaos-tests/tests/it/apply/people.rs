@@ -243,3 +243,19 @@ async fn a_moved_link_merges_no_people_and_pruning_follows_a_chain() {
     git.expect("apply -f git --prune", 0, &["link b: unlink it from a", "link c: unlink it from a"]).await;
     git.expect("--json principal list --subject a --tenant one", 0, &[r#""linked":[]"#]).await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leaver_who_matches_nobody_is_a_warning() {
+    let git = Repository::create("apply-unknown-leaver").await;
+    git.write("one.yaml", STAFF);
+    git.expect("apply -f git", 0, &[]).await;
+    // Only an address stops its other spellings.
+    git.expect("principal disable Ben --tenant one", 1, &["register it first"]).await;
+    for (subject, warns) in [("anne@corp.example", true), ("Ben", true), ("ben", false), ("Ann@Corp.example", false)] {
+        git.write("one.yaml", &format!("tenants: {{one: {{principals: [{{subject: {subject}, disabled: true}}]}}}}"));
+        for (line, code) in [("apply -f git --dry-run", 3), ("apply -f git", 0)] {
+            let text = git.expect(line, code, &[&format!("principal {subject}: disable")]).await;
+            assert_eq!(text.contains("warning: it matches no principal"), warns, "{text}");
+        }
+    }
+}

@@ -13,6 +13,9 @@ use super::names;
 use super::plan::{Action, Plan, Scope};
 use super::roster::{Access, PEOPLE_VERSION, Roster};
 
+const DISABLE_UNKNOWN: &str =
+    "disable; warning: it matches no principal, credential or sign-in, so if it is misspelled, the person stays active";
+
 /// A declared principal.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -76,7 +79,7 @@ pub async fn plan(
     let subjects = Subjects { registered, disabled };
     let mut planner = Planner { plan, scope, roster: &roster, persons, leaving, subjects };
     listed.iter().for_each(|principal| planner.register(&principal.subject, principal.owner.as_deref()));
-    planner.disable(listed);
+    planner.disable(listed).await;
     planner.enable(listed);
     links::plan(planner.plan, scope, &roster, listed, &planner.subjects.disabled);
     planner.name(listed);
@@ -156,12 +159,13 @@ impl Planner<'_, '_> {
     }
 
     /// Disables each subject that the ledger has not linked to another leaver, so that a revocation never depends on a new link.
-    fn disable(&mut self, listed: &[Principal]) {
+    async fn disable(&mut self, listed: &[Principal]) {
         let (mut planned, leaving) = (BTreeSet::new(), self.leaving.clone());
         for subject in with_state(listed, true).chain(&leaving) {
             if !self.is_itself_disabled(subject) && !planned.contains(subject) {
                 self.register(subject, None);
-                let item = self.scope.resource("principal", subject).item(Action::Remove, "disable");
+                let detail = if self.is_unknown(subject).await { DISABLE_UNKNOWN } else { "disable" };
+                let item = self.scope.resource("principal", subject).item(Action::Remove, detail);
                 let request = disable(self.scope, subject);
                 if self.scope.exists {
                     self.plan.revoke(item, request)
@@ -172,6 +176,14 @@ impl Planner<'_, '_> {
             }
         }
         self.subjects.disabled.extend(planned);
+    }
+
+    /// Whether a leaver matches nobody. A failed read must not hold up the revocation, so it counts as a match.
+    async fn is_unknown(&self, subject: &str) -> bool {
+        let ledger = self.plan.ledger;
+        self.scope.exists
+            && !self.roster.people.contains_key(subject)
+            && !Roster::knows(ledger.client, self.scope.tenant, subject, ledger.deadline).await.unwrap_or(true)
     }
 
     fn enable(&mut self, listed: &[Principal]) {

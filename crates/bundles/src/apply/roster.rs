@@ -64,6 +64,22 @@ impl Roster {
         Ok(())
     }
 
+    /// Whether disabling a subject would stop a principal, a credential or a sign-in.
+    pub async fn knows(
+        client: &Client,
+        tenant: &str,
+        subject: &str,
+        deadline: impl Fn() -> Deadline,
+    ) -> Result<bool, ClientError> {
+        let request = v1::ListRequest { tenant: tenant.to_owned(), subject: subject.to_owned(), ..Default::default() };
+        // A node also lists a mere alias, such as a user name, but only an address stops those who go by it.
+        let stops = |it: &v1::PersonInfo| {
+            subject.contains('@') || it.registered || !it.issuer.is_empty() || !it.linked.is_empty()
+        };
+        let roster = Roster::read(client, request.clone(), 0, &deadline).await?;
+        Ok(roster.people.values().any(stops) || !client.all_credentials(request, deadline).await?.is_empty())
+    }
+
     /// The disabled principal that stops a subject.
     pub fn disabled_by(&self, subject: &str) -> Option<&str> {
         self.people.get(subject).map(|person| person.disabled_by.as_str()).filter(|cause| !cause.is_empty())

@@ -163,7 +163,7 @@ async fn disable(context: &Context, client: &Client, who: &SubjectArgs) -> Resul
     let response = match client.disable_principal(request.clone(), context.deadline()).await {
         Err(ClientError::Refused { code, message }) if code == "PRINCIPAL_UNKNOWN" => {
             // Disabling a misspelled subject must not look like a success.
-            if !is_known(context, client, who).await? {
+            if !Roster::knows(client, &who.tenant, &who.subject, || context.deadline()).await? {
                 warn(
                     "No sign-in or credential has this subject. To disable an e-mail address or a future subject, register it first.",
                 );
@@ -182,11 +182,6 @@ async fn disable(context: &Context, client: &Client, who: &SubjectArgs) -> Resul
         warn(&line);
     }
     Ok(())
-}
-
-async fn is_known(context: &Context, client: &Client, who: &SubjectArgs) -> Result<bool, ClientError> {
-    Ok(!Roster::read(client, who.request(), 0, || context.deadline()).await?.people.is_empty()
-        || !client.all_credentials(who.request(), || context.deadline()).await?.is_empty())
 }
 
 /// What disabling a principal has stopped or, at an older kernel version, has not.
