@@ -1,9 +1,10 @@
 //! Finds the policies that give an approval role to an agent. From kernel version 13 on its votes do not count, so calls may wait in vain.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use assent_bundles::apply::{Access, Roster};
+use assent_bundles::history::{self, ChangeKind};
 use assent_bundles::{diff, offer};
 use assent_ledger::hash::Hash;
 use assent_ledger::subject::{as_written, unescaped};
@@ -15,6 +16,8 @@ use serde_json::Value;
 const PERSONAL_ROLES: [&str; 2] = ["approver", "tenant-admin"];
 /// Subjects that one finding names.
 const NAMED_MAX: usize = 10;
+const RUNTIME: &str = "runtime rules";
+const BASELINE: &str = "baseline";
 
 /// The findings about the active policies of the enabled tenants that the caller sees. The caller must be able to read their sources.
 pub async fn examine_voters(client: &Client, timeout: Duration) -> Result<Vec<Finding>, ClientError> {
@@ -30,9 +33,20 @@ pub async fn examine_voters(client: &Client, timeout: Duration) -> Result<Vec<Fi
             roster: Roster::read(client, request, 0, deadline).await?,
             access: Access::read(client, tenant, deadline).await?,
         };
+        let layers = layers_of(client, tenant, timeout).await?;
         for info in active {
             let place = format!("the policy of {} in {tenant}", info.environment);
-            let Some(holders) = sources.get(&hash(&info.bundle_hash)).and_then(|source| role_holders(source)) else {
+            let layer = |name, environment: &str| layers.get_key_value(&(name, environment.to_owned()));
+            let baseline = layer(BASELINE, &info.environment).or_else(|| layer(BASELINE, "*"));
+            let mut others: Vec<&[u8]> = Vec::new();
+            for ((name, _), source) in layer(RUNTIME, &info.environment).into_iter().chain(baseline) {
+                match source {
+                    Some(source) => others.push(source),
+                    None => problems.push(finding(true, format!("{place}: could not read and check the {name}"))),
+                }
+            }
+            let own = sources.get(&hash(&info.bundle_hash));
+            let Some(holders) = own.and_then(|source| role_holders(source, &others)) else {
                 problems.push(finding(true, format!("{place} was not checked, because its source cannot be read")));
                 continue;
             };
@@ -45,6 +59,27 @@ pub async fn examine_voters(client: &Client, timeout: Duration) -> Result<Vec<Fi
         problems.push(finding(true, format!("no approval role is given to an agent; policies checked: {checked}")));
     }
     Ok(problems)
+}
+
+/// The sources of the runtime rules and baselines in force, by layer and environment; `None` for one that cannot be read.
+type Layers = BTreeMap<(&'static str, String), Option<Vec<u8>>>;
+
+async fn layers_of(client: &Client, tenant: &str, timeout: Duration) -> Result<Layers, ClientError> {
+    let (mut latest, mut layers) = (BTreeMap::new(), Layers::new());
+    for change in history::read(client, tenant, timeout).await? {
+        let name = match change.kind {
+            ChangeKind::Runtime => RUNTIME,
+            ChangeKind::Baseline => BASELINE,
+            ChangeKind::Bundle | ChangeKind::Settings => continue,
+        };
+        latest.insert((name, change.environment.clone().unwrap_or_default()), change);
+    }
+    for (place, change) in latest {
+        if let Some(version) = &change.after {
+            layers.insert(place, history::source(client, &change.tenant, version, timeout).await?);
+        }
+    }
+    Ok(layers)
 }
 
 fn finding(good: bool, found: String) -> Finding {
@@ -65,17 +100,18 @@ fn relies_on(place: &str, agents: &BTreeSet<&str>) -> Finding {
     )
 }
 
-/// The subject patterns to which a bundle gives a role that an approval can need.
-fn role_holders(source: &[u8]) -> Option<Vec<String>> {
-    let files = diff::files(source);
-    let document = diff::document(&files)?;
-    let mut asked = BTreeSet::from(["approver".to_owned()]);
-    collect_asked(&document, &mut asked);
-    // Rego computes its roles, so each that it quotes counts.
-    let modules =
-        files.iter().filter(|(path, _)| path.rsplit_once('.').is_some_and(|(_, extension)| extension == "rego"));
-    let rego: String =
-        modules.map(|(_, text)| text.clone()).chain(document.get("rego").map(Value::to_string)).collect();
+/// The subject patterns to which a bundle gives a role that an approval can need, in the bundle or in the other layers.
+fn role_holders(source: &[u8], layers: &[&[u8]]) -> Option<Vec<String>> {
+    let document = diff::document(&diff::files(source))?;
+    let (mut asked, mut rego) = (BTreeSet::from(["approver".to_owned()]), String::new());
+    for files in layers.iter().copied().chain([source]).map(diff::files) {
+        let layer = diff::document(&files).unwrap_or_default();
+        collect_asked(&layer, &mut asked);
+        // Rego computes its roles, so each that it quotes counts.
+        let modules =
+            files.iter().filter(|(path, _)| path.rsplit_once('.').is_some_and(|(_, extension)| extension == "rego"));
+        rego.extend(modules.map(|(_, text)| text.clone()).chain(layer.get("rego").map(Value::to_string)));
+    }
     let rego = rego.replace("\\\"", "\"");
     let is_asked = |role: String| asked.contains(&role) || rego.contains(&format!("\"{role}\""));
     let principals = document.get("principals").and_then(Value::as_array).into_iter().flatten();

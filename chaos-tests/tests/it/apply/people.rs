@@ -259,3 +259,29 @@ async fn a_leaver_who_matches_nobody_is_a_warning() {
         }
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn doctor_finds_the_roles_that_runtime_rules_and_the_baseline_ask_for() {
+    let git = Repository::create("doctor-layers").await;
+    let holders = "principals: [{subject: a, roles: [risk]}, {subject: b, roles: [fraud]}, ";
+    git.write("policies/p.yaml", &POLICY.replace("principals: [", holders));
+    git.expect("apply -f git", 0, &[]).await;
+    git.expect("credential issue --tenant - --name audit --role auditor -o audit.token", 0, &[]).await;
+    let (admin, auditor) = ("--token-file git/keys/admin.token doctor", "--token-file audit.token doctor");
+    let rules =
+        |role: &str| format!("rules: [{{id: ask, match: {{}}, decision: escalate, approval: {{role: {role}}}}}]");
+
+    let runtime = "policy runtime git/policies/runtime.yaml --tenant one --environment prod";
+    git.write("policies/runtime.yaml", &rules("risk"));
+    git.expect(runtime, 0, &[]).await;
+    let found = git.expect(admin, 1, &["prod in one gives an approval role to a, but"]).await;
+    assert!(!found.contains("test in one"), "{found}");
+    git.write("policies/runtime.yaml", "rules: []");
+    git.expect(runtime, 0, &[]).await;
+
+    git.write("policies/base.yaml", &format!("{{name: base, version: 1, {}}}", rules("fraud")));
+    git.write("system.yaml", "system: {baseline: {'*': policies/base.yaml}}");
+    git.expect("apply -f git/system.yaml", 0, &[]).await;
+    git.expect(auditor, 1, &["prod in one gives an approval role to b, but", "test in one gives"]).await;
+    git.expect(admin, 0, &["could not read and check the baseline"]).await;
+}
