@@ -306,3 +306,15 @@ async fn a_ledger_at_kernel_version_12_still_has_an_inbox_and_a_people_page() {
     assert_eq!(listing["knows_people"], false);
     assert_eq!(column(&listing["people"], "/disabled_by"), ["", "", "", "", "", "bea"]);
 }
+
+#[tokio::test]
+async fn the_inbox_is_searched_by_the_text_of_a_summary() {
+    let world = World::start().await;
+    let summary = "summary: 'Refund €{amount:cents} today'";
+    world.activate(&include_str!("bundle.yaml").replace("description: Sends money", summary)).await;
+    let id = world.waiting("r", "pay", r#"{"amount":180000}"#).await;
+    world.waiting("r", "pay", r#"{"amount":5}"#).await;
+    let ada = world.sign_in("approver").await;
+    let found = ada.post("/api/approvals", json!({"text": "refund €1,800.00 today"})).await.json;
+    assert_eq!(column(&found["approvals"], "/id"), [id]);
+}

@@ -170,11 +170,21 @@ async fn tools(person: &Person, tenant: &str, requests: &[Request]) -> Tools {
     stream::iter(samples).map(read).buffer_unordered(READS_MAX).collect().await
 }
 
+/// A part's text without the quotes of its `Display`, which the page does not show.
+fn as_shown(part: &Part) -> &str {
+    match part {
+        Part::Words(text) | Part::Value(text) | Part::Cut(text) | Part::Missing(text) => text,
+        _ => "",
+    }
+}
+
 fn arrange(tenant: &str, mut requests: Vec<Request>, tools: &Tools, text: Option<&TextSearch>, more: bool) -> Inbox {
+    let summary_of = |info: &Request| tools.get(&tool_of(info)).and_then(|tool| summary::of(tool, &info.inputs));
     if let Some(text) = text {
         requests.retain(|info| {
+            let line: String = summary_of(info).iter().flatten().map(as_shown).collect();
             let names = [&info.tool, &info.subject, &info.run_id, &info.end_user].into_iter().chain(&info.on_behalf_of);
-            names.map(String::as_bytes).chain([&info.inputs[..]]).any(|field| text.find(field).is_some())
+            names.chain([&line]).map(String::as_bytes).chain([&info.inputs[..]]).any(|field| text.find(field).is_some())
         });
     }
     let rank = |info: &Request| (info.status != PENDING, Turn::of(info) != Turn::Mine);
@@ -186,7 +196,7 @@ fn arrange(tenant: &str, mut requests: Vec<Request>, tools: &Tools, text: Option
     requests.truncate(INBOX_MAX);
     let gists = gist::of(&Vec::from_iter(requests.iter().map(|info| (info.tool.as_str(), &info.inputs[..]))));
     let row = |(info, gist): (Request, _)| {
-        let summary = tools.get(&tool_of(&info)).and_then(|tool| summary::of(tool, &info.inputs));
+        let summary = summary_of(&info);
         Row { turn: Turn::of(&info), overview: Overview::new(tenant, info), gist, summary }
     };
     Inbox { approvals: requests.into_iter().zip(gists).map(row).collect(), more, now: assent_time::now().to_string() }
