@@ -1,5 +1,6 @@
 //! Invariant: `assent apply` makes the ledger match its files, changes nothing the second time, and removes nothing unasked.
 
+mod merges;
 mod people;
 mod revocations;
 

@@ -14,33 +14,38 @@ use super::roster::Roster;
 
 pub const SUBJECTS_MAX: usize = 8;
 
-/// Who is one person, by the ledger's links and further ones.
+const REMEDY: &str = "if they are one, list one under the other's `linked`; \
+    otherwise list each subject for one of them only, and end an existing link with `assent principal unlink`";
+
+/// Who is one person after the steps that are planned so far, and who may be according to the files.
 pub struct Persons<'a> {
     roster: &'a Roster,
+    declared: BTreeMap<&'a str, &'a Principal>,
+    /// For each subject in the files, those that they list for the same person.
+    listed: BTreeMap<&'a str, BTreeSet<&'a str>>,
     /// The subjects whose person differs from the ledger's.
     changed: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl<'a> Persons<'a> {
-    /// Adds the declared links to those of the ledger, whether or not the ledger would accept them.
-    pub fn of(roster: &'a Roster, declared: &[Principal]) -> Persons<'a> {
-        let mut persons = Persons { roster, changed: BTreeMap::new() };
-        for (subject, other) in declared.iter().flat_map(Principal::links) {
-            persons.join(subject, other);
+    /// An entry lists its `linked` subjects and those of their entries. Two entries that only share a subject do not list each other.
+    pub fn of(roster: &'a Roster, entries: &'a [Principal]) -> Persons<'a> {
+        let declared: BTreeMap<&str, &Principal> = entries.iter().map(|one| (one.subject.as_str(), one)).collect();
+        let mut listed: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+        for &entry in declared.keys() {
+            let (mut person, mut queue) = (BTreeSet::new(), vec![entry]);
+            while let Some(subject) = queue.pop() {
+                // An oversized person is a conflict, and copying one for each of its subjects takes quadratic time.
+                if person.len() < SUBJECTS_MAX * SUBJECTS_MAX && person.insert(subject) {
+                    let links = declared.get(subject).copied().into_iter().flat_map(Principal::links);
+                    queue.extend(links.map(|(_, other)| other));
+                }
+            }
+            for &subject in &person {
+                listed.entry(subject).or_default().extend(person.iter().copied());
+            }
         }
-        persons
-    }
-
-    fn join(&mut self, subject: &str, other: &str) {
-        // An oversized person is a conflict, and copying one for each of its subjects takes quadratic time.
-        let joined = self.joined(subject, other);
-        if joined.len() <= SUBJECTS_MAX * SUBJECTS_MAX {
-            self.set(&joined);
-        }
-    }
-
-    fn joined(&self, subject: &str, other: &str) -> BTreeSet<String> {
-        &self.subjects_of(subject) | &self.subjects_of(other)
+        Persons { roster, declared, listed, changed: BTreeMap::new() }
     }
 
     /// A subject and those that are linked to it.
@@ -48,50 +53,100 @@ impl<'a> Persons<'a> {
         self.changed.get(subject).cloned().unwrap_or_else(|| self.roster.subjects_of(subject))
     }
 
+    /// The same with the subjects that the files list for an entry, except those that are linked to another principal.
+    pub fn claimed_by(&self, entry: &str) -> BTreeSet<String> {
+        let own = self.subjects_of(entry);
+        let is_foreign = |one: &String| self.is_principal(one) && !own.contains(one) && !self.lists(entry, one);
+        let persons = self.listed.get(entry).into_iter().flatten().map(|subject| self.subjects_of(subject));
+        persons.filter(|person| !person.iter().any(is_foreign)).flatten().chain(own.iter().cloned()).collect()
+    }
+
     fn set(&mut self, person: &BTreeSet<String>) {
         self.changed.extend(person.iter().map(|subject| (subject.clone(), person.clone())));
     }
 
-    /// Two principals that the files keep apart, each with its list of links, must not become or remain one person.
-    fn refuse_merges(&self, plan: &mut Plan<'_>, scope: Scope<'_>, declared: &[&Principal]) {
-        let mut filed = Persons { roster: self.roster, changed: BTreeMap::new() };
-        let links = || declared.iter().flat_map(|principal| principal.links());
-        let with_list = declared.iter().filter(|principal| principal.linked.is_some());
-        let with_list: BTreeSet<&str> = with_list.map(|principal| principal.subject.as_str()).collect();
-        for subject in links().map(|(_, other)| other).chain(with_list.iter().copied()) {
-            filed.set(&BTreeSet::from([subject.to_owned()]));
+    fn lists(&self, subject: &str, other: &str) -> bool {
+        self.listed.get(subject).is_some_and(|person| person.contains(other))
+    }
+
+    fn is_principal(&self, subject: &str) -> bool {
+        self.declared.contains_key(subject) || self.roster.people.get(subject).is_some_and(|it| it.registered)
+    }
+
+    fn has_list(&self, subject: &str) -> bool {
+        self.declared.get(subject).is_some_and(|entry| entry.linked.is_some())
+    }
+
+    /// Two principals that a link would make one person, although the files do not list them as one.
+    fn strangers(&self, subject: &str, other: &str) -> Option<(String, String)> {
+        let theirs = self.subjects_of(other);
+        self.subjects_of(subject).into_iter().filter(|one| self.is_principal(one)).find_map(|one| {
+            let stranger = theirs.iter().find(|it| self.is_principal(it) && !self.lists(&one, it))?;
+            Some((one, stranger.clone()))
+        })
+    }
+
+    /// Plans the unlinking and then the linking, so that no step joins more than the result does. `disabled` has the subjects that are
+    /// disabled by then.
+    pub async fn plan(
+        &mut self,
+        plan: &mut Plan<'_>,
+        scope: Scope<'_>,
+        entries: &[Principal],
+        disabled: &BTreeSet<String>,
+    ) -> Result<(), ApplyError> {
+        let with_list = || entries.iter().filter(|entry| entry.linked.is_some()).map(|entry| entry.subject.as_str());
+        let enabled: Vec<&str> = with_list().filter(|entry| !disabled.contains(*entry)).collect();
+        self.prune(plan, scope, &enabled).await?;
+        for entry in with_list() {
+            let is_apart = |it: &String| it.as_str() > entry && self.has_list(it) && !self.lists(entry, it);
+            if let Some(other) = self.subjects_of(entry).into_iter().find(is_apart) {
+                let detail = format!("it would be one person with {other}; {REMEDY}");
+                plan.conflict(scope.resource("principal", entry), detail);
+            }
         }
-        for (subject, other) in links() {
-            filed.join(subject, other);
+        for (subject, other) in entries.iter().flat_map(Principal::links) {
+            self.link(plan, scope, (subject, other), disabled);
         }
-        for subject in &with_list {
-            let others = &self.subjects_of(subject) - &filed.subjects_of(subject);
-            if let Some(other) =
-                others.iter().find(|other| other.as_str() > *subject && with_list.contains(other.as_str()))
-            {
-                let detail = format!(
-                    "it would be one person with {other}; list that link, or run `assent principal unlink` first"
-                );
-                plan.conflict(scope.resource("principal", subject), detail);
+        Ok(())
+    }
+
+    /// Plans a declared link, if the ledger lacks it.
+    fn link(&mut self, plan: &mut Plan<'_>, scope: Scope<'_>, link: (&str, &str), disabled: &BTreeSet<String>) {
+        let (subject, other) = link;
+        let resource = scope.resource("principal", subject);
+        let joined = &self.subjects_of(subject) | &self.subjects_of(other);
+        match (disabled.contains(subject), disabled.contains(other), self.strangers(subject, other)) {
+            _ if self.subjects_of(subject).contains(other) => {}
+            (true, true, _) => plan.keep(resource, format!("not linked to {other} while both are disabled")),
+            (_, _, Some((one, stranger))) => {
+                let detail = format!("it would be one person with {one} if {subject} were linked to {other}; {REMEDY}");
+                plan.conflict(scope.resource("principal", &stranger), detail);
+            }
+            (true, false, _) | (false, true, _) => {
+                let detail =
+                    format!("cannot link {other}, because only one of them is disabled; set `disabled` for the person");
+                plan.conflict(resource, detail);
+            }
+            _ if !plan.supports_people(resource, "a link") => {}
+            _ if joined.len() > SUBJECTS_MAX => {
+                plan.conflict(resource, format!("cannot link {other}: a person has at most {SUBJECTS_MAX} subjects"));
+            }
+            _ => {
+                let item = resource.item(Action::Update, format!("link {other}"));
+                let (tenant, subject, other) = (scope.tenant.to_owned(), subject.to_owned(), other.to_owned());
+                plan.request(item, v1::LinkSubjectsRequest { tenant, subject, other, ..Default::default() });
+                self.set(&joined);
             }
         }
     }
 
-    /// Plans the links that an admin made and that the files omit, for the enabled principals that have a list of links.
-    pub async fn prune(
-        &mut self,
-        plan: &mut Plan<'_>,
-        scope: Scope<'_>,
-        declared: &[&Principal],
-    ) -> Result<(), ApplyError> {
-        let links = declared.iter().flat_map(|principal| principal.links());
-        let listed: BTreeSet<&str> = links.flat_map(|(subject, other)| [subject, other]).collect();
-        self.refuse_merges(plan, scope, declared);
+    /// Plans the links that an admin made and that the files omit for these entries.
+    async fn prune(&mut self, plan: &mut Plan<'_>, scope: Scope<'_>, entries: &[&str]) -> Result<(), ApplyError> {
         let (mut by_admins, mut seen) = (None, BTreeSet::new());
-        for principal in declared.iter().filter(|principal| principal.linked.is_some()) {
-            let mut person = self.subjects_of(&principal.subject);
-            let is_unlisted = |subject: &&String| **subject != principal.subject && !listed.contains(subject.as_str());
-            let unlisted: BTreeSet<String> = person.iter().filter(is_unlisted).cloned().collect();
+        for &entry in entries {
+            let person = self.claimed_by(entry);
+            let unlisted: BTreeSet<String> = person.iter().filter(|it| !self.lists(entry, it)).cloned().collect();
             if unlisted.is_empty() || !seen.insert(person.clone()) {
                 continue;
             }
@@ -112,8 +167,7 @@ impl<'a> Persons<'a> {
                     && self.roster.people.get(subject).is_some_and(|it| !it.issuer.is_empty())
                 {
                     // Unlinking would also separate it from the subjects that its sign-ins have linked.
-                    let detail =
-                        format!("linked to {}, which the files omit; see `assent principal unlink`", principal.subject);
+                    let detail = format!("linked to {entry}, which the files omit; see `assent principal unlink`");
                     if plan.prunes {
                         plan.drift(resource, detail)
                     } else {
@@ -121,50 +175,18 @@ impl<'a> Persons<'a> {
                     }
                     continue;
                 }
-                let (tenant, removal) = (scope.tenant.to_owned(), format!("unlink it from {}", principal.subject));
+                let (tenant, removal) = (scope.tenant.to_owned(), format!("unlink it from {entry}"));
                 let request = v1::UnlinkSubjectRequest { tenant, subject: subject.clone(), ..Default::default() };
                 plan.unlisted(resource, &removal, plan.ledger.send(request));
                 if plan.prunes {
-                    person.remove(subject);
-                    self.set(&person);
+                    let mut rest = self.subjects_of(subject);
+                    rest.remove(subject);
+                    self.set(&rest);
                     self.set(&BTreeSet::from([subject.clone()]));
                 }
             }
         }
         Ok(())
-    }
-}
-
-/// Plans the declared links that the ledger lacks. `disabled` has the subjects that are disabled by then.
-pub fn plan(
-    plan: &mut Plan<'_>,
-    scope: Scope<'_>,
-    roster: &Roster,
-    declared: &[Principal],
-    disabled: &BTreeSet<String>,
-) {
-    let mut persons = Persons::of(roster, &[]);
-    for (subject, other) in declared.iter().flat_map(Principal::links) {
-        let (resource, joined) = (scope.resource("principal", subject), persons.joined(subject, other));
-        match (disabled.contains(subject), disabled.contains(other)) {
-            _ if persons.subjects_of(subject).contains(other) => {}
-            (true, true) => plan.keep(resource, format!("not linked to {other} while both are disabled")),
-            (true, false) | (false, true) => {
-                let detail =
-                    format!("cannot link {other}, because only one of them is disabled; set `disabled` for the person");
-                plan.conflict(resource, detail);
-            }
-            _ if !plan.supports_people(resource, "a link") => {}
-            _ if joined.len() > SUBJECTS_MAX => {
-                plan.conflict(resource, format!("cannot link {other}: a person has at most {SUBJECTS_MAX} subjects"));
-            }
-            _ => {
-                let item = resource.item(Action::Update, format!("link {other}"));
-                let (tenant, subject, other) = (scope.tenant.to_owned(), subject.to_owned(), other.to_owned());
-                plan.request(item, v1::LinkSubjectsRequest { tenant, subject, other, ..Default::default() });
-                persons.set(&joined);
-            }
-        }
     }
 }
 

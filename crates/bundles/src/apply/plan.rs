@@ -204,7 +204,8 @@ impl<'a> Plan<'a> {
             ("tenant", Action::Remove, _) if changed.contains(&item.tenant) => Stage::TenantDisabling,
             ("principal", _, true) if enabled.contains(&item.tenant) => Stage::TenantEnabling,
             (_, _, true) => Stage::Revocation,
-            (_, Action::Remove, false) => Stage::Pruning,
+            // A subject must leave one person before it joins another, so unlinking keeps its place among the changes.
+            (kind, Action::Remove, false) if kind != "link" => Stage::Pruning,
             (_, _, false) => Stage::Change,
         });
         for change in &mut changes {

@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use super::credentials::Credential;
 use super::error::{ApplyError, Invalid};
-use super::links::{self, Persons};
+use super::links::Persons;
 use super::names;
 use super::plan::{Action, Plan, Scope};
 use super::roster::{Access, PEOPLE_VERSION, Roster};
@@ -81,11 +81,11 @@ pub async fn plan(
     listed.iter().for_each(|principal| planner.register(&principal.subject, principal.owner.as_deref()));
     planner.disable(listed).await;
     planner.enable(listed);
-    links::plan(planner.plan, scope, &roster, listed, &planner.subjects.disabled);
+    planner.persons.plan(planner.plan, scope, listed, &planner.subjects.disabled).await?;
     planner.name(listed);
     if declared.is_some() {
         planner.check_leavers(credentials).await?;
-        planner.prune(listed).await?;
+        planner.prune(listed);
     }
     let subjects = planner.subjects;
     if plan.changes.len() > first {
@@ -119,7 +119,7 @@ fn with_state(listed: &[Principal], disabled: bool) -> impl Iterator<Item = &Str
 fn leaving(roster: &Roster, persons: &Persons<'_>, listed: &[Principal]) -> BTreeSet<String> {
     let on_ledger = |disabled| with_state(listed, disabled).flat_map(|subject| roster.subjects_of(subject));
     let staying: BTreeSet<String> = on_ledger(false).collect();
-    let linked = with_state(listed, true).flat_map(|subject| persons.subjects_of(subject));
+    let linked = with_state(listed, true).flat_map(|subject| persons.claimed_by(subject));
     linked.filter(|subject| !staying.contains(subject)).chain(on_ledger(true)).collect()
 }
 
@@ -188,7 +188,7 @@ impl Planner<'_, '_> {
 
     fn enable(&mut self, listed: &[Principal]) {
         for subject in with_state(listed, false) {
-            let person = self.persons.subjects_of(subject);
+            let person = self.persons.claimed_by(subject);
             if !person.is_disjoint(&self.leaving) {
                 let resource = self.scope.resource("principal", subject);
                 self.plan.conflict(resource, "`disabled: false`, but the files disable a linked subject");
@@ -266,10 +266,9 @@ impl Planner<'_, '_> {
         Ok(())
     }
 
-    async fn prune(&mut self, listed: &[Principal]) -> Result<(), ApplyError> {
-        let enabled: Vec<_> = listed.iter().filter(|one| !self.subjects.disabled.contains(&one.subject)).collect();
-        self.persons.prune(self.plan, self.scope, &enabled).await?;
-        let subjects = listed.iter().flat_map(|principal| self.persons.subjects_of(&principal.subject));
+    fn prune(&mut self, listed: &[Principal]) {
+        let subjects = listed.iter().flat_map(|one| one.linked.iter().flatten().chain([&one.subject]));
+        let subjects = subjects.flat_map(|subject| self.persons.subjects_of(subject));
         // Disabling one subject stops the whole person, so a person with a listed subject is listed.
         let mut settled: BTreeSet<String> = subjects.chain(self.leaving.iter().cloned()).collect();
         for v1::PersonInfo { subject, .. } in self.roster.people.values().filter(|person| person.registered) {
@@ -283,7 +282,6 @@ impl Planner<'_, '_> {
                 settled.extend(person);
             }
         }
-        Ok(())
     }
 }
 
