@@ -167,8 +167,12 @@ impl Generation {
     /// Whether a command would grow its tenant's active policies beyond one tenant's part of the budget.
     pub(crate) fn outgrows_share(&self, body: &CommandBody, policy: &Precompiled) -> bool {
         let Some(replaced) = record_of(body) else { return false };
+        // An activation also reads the bundle that it replaces.
+        let old = self.get(&replaced).as_deref().and_then(policy_of).and_then(|policy| self.bundles.existing(policy));
+        let is_new = |slot: &&Arc<Slot>| !old.as_ref().is_some_and(|old| Arc::ptr_eq(old, slot));
+        let added: Vec<_> = policy.slots.iter().filter(is_new).cloned().collect();
         let (pins, is_own) = (lock(&self.active.0), |record: &StateKey| tenant_of(record) == tenant_of(&replaced));
-        let after = pins.weight(|record| is_own(record) && *record != replaced, &policy.slots);
+        let after = pins.weight(|record| is_own(record) && *record != replaced, &added);
         after > TENANT_PINNED_BYTES_MAX && after > pins.weight(is_own, &[])
     }
 
