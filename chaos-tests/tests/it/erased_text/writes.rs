@@ -136,6 +136,8 @@ pub async fn since_version_13(play: &mut Play<'_>) {
     let suspend = json!({"decision_id": started["decision_id"], "seq": started["seq"], "status": "suspended"});
     play.ruled("Execution.Complete", "agents", suspend, "allow").await;
     facts(play).await;
+    play.ok("Control.NamePerson", "admin", json!({"tenant": play.own(), "subject": "ada", "display_name": MARKER}))
+        .await;
 }
 
 /// Leaves a user's message, a fact, a budget's key, and a running call that keeps its arguments and the facts that it relied on.
