@@ -66,6 +66,10 @@ pub trait StateRead {
             _ => None,
         }
     }
+    /// Whether a vote counts without any check. Only a simulation, which invents approvers, says so.
+    fn assumes(&self, _vote: &keys::Vote) -> bool {
+        false
+    }
 }
 
 /// What an event may change.

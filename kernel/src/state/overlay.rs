@@ -194,6 +194,10 @@ impl<S: StateRead + ?Sized> StateRead for Overlay<'_, S> {
         };
         self.runtimes.borrow_mut().entry((bundle, hash)).or_insert_with(compile).clone()
     }
+
+    fn assumes(&self, vote: &super::keys::Vote) -> bool {
+        self.base.assumes(vote)
+    }
 }
 
 impl<S: StateRead + ?Sized> StateWrite for Overlay<'_, S> {

@@ -3,18 +3,17 @@
 use std::sync::Arc;
 
 use assent_kernel::bundle::CompiledBundle;
-use assent_kernel::command::{Command, Completion, Role};
+use assent_kernel::command::{Command, Completion};
 use assent_kernel::decide::{Decision, decide_new};
 use assent_kernel::event::{BundleActivated, Event, EventBody, OUTPUT_ROLE, PolicyDecision, ToolRequest, ToolResponse};
 use assent_kernel::evolve::{EntryFacts, evolve};
 use assent_kernel::replay::Recorded;
-use assent_kernel::state::keys::{
-    ApprovalDetailsRecord, ApprovalStatus, BundleRecord, CredentialNameRecord, CredentialRecord, Vote,
-};
-use assent_kernel::state::{MemoryState, Overlay, Record, StateKey, StateRead};
+use assent_kernel::state::keys::{ApprovalDetailsRecord, ApprovalStatus, BundleRecord, Vote};
+use assent_kernel::state::{MemoryState, Overlay, Record, StateKey, StateRead, Visitor};
 use assent_kernel::verdict::Verdict;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId, Time};
+use assent_ledger::subject::reviewer_of;
 
 /// The name of the assumed approver and executor. No real credential has it, because names contain no spaces.
 const ASSUMED: &str = "assumed by the preview";
@@ -48,6 +47,24 @@ pub(super) struct DraftState {
     tenant: TenantId,
 }
 
+impl StateRead for DraftState {
+    fn get(&self, key: &StateKey) -> Option<Arc<Record>> {
+        self.records.get(key)
+    }
+
+    fn scan(&self, prefix: &[u8], visit: &mut Visitor<'_>) {
+        self.records.scan(prefix, visit);
+    }
+
+    fn bundle(&self, hash: &Hash) -> Option<Arc<CompiledBundle>> {
+        self.records.bundle(hash)
+    }
+
+    fn assumes(&self, vote: &Vote) -> bool {
+        vote.approver == ASSUMED
+    }
+}
+
 impl DraftState {
     /// The state before the first entry.
     pub(super) fn new(tenant: TenantId) -> DraftState {
@@ -79,7 +96,7 @@ impl DraftState {
 
     /// Decides a call without changing the state; `None` if the kernel refuses it.
     pub(super) fn decide(&self, command: &Command) -> Option<DraftCall> {
-        let Ok(Decision::Events(mut before)) = decide_new(&self.records, command) else { return None };
+        let Ok(Decision::Events(mut before)) = decide_new(self, command) else { return None };
         let event = before.pop()?;
         let EventBody::Decision(decision) = &event.body else { return None };
         Some(DraftCall { before, decision: PolicyDecision::clone(decision), event })
@@ -102,7 +119,7 @@ impl DraftState {
         let payloads = roles.map(|role| (role, at.commitment(role).copied().unwrap_or_default())).collect();
         let entry = &at.entry;
         let facts = EntryFacts { seq: entry.seq, time: entry.time, event_id: entry.event_id.clone(), payloads };
-        let mut overlay = Overlay::new(&self.records);
+        let mut overlay = Overlay::new(&*self);
         evolve(&mut overlay, &facts, event);
         let (changes, dropped) = overlay.into_changes();
         self.records.commit(&changes, &dropped);
@@ -112,25 +129,16 @@ impl DraftState {
     pub(super) fn assume_approved(&mut self, approval: &str, seq: Seq) {
         let key = StateKey::Approval(self.tenant.clone(), approval.to_owned());
         let Some(Record::Approval(mut record)) = self.records.get(&key).as_deref().cloned() else { return };
-        let (tenant, name, token_hash) = (self.tenant.clone(), ASSUMED.to_owned(), Hash::default());
-        let vote = Vote { approver: name.clone(), roles: record.roles.clone(), credential: name.clone(), seq };
-        let required = usize::try_from(record.required).unwrap_or_default();
-        record.votes.resize(record.votes.len().max(required), vote);
-        // The kernel checks a vote's roles again, so recorded votes keep theirs if together they suffice.
-        if !record.roles.iter().all(|role| record.votes.iter().any(|vote| vote.roles.contains(role))) {
-            record.votes.iter_mut().for_each(|vote| vote.roles.clone_from(&record.roles));
-        }
+        let vote = |roles| Vote { approver: ASSUMED.to_owned(), roles, credential: ASSUMED.to_owned(), seq };
+        let (automated, personal): (Vec<_>, _) =
+            record.roles.iter().cloned().partition(|role| reviewer_of(role).is_some());
+        record.votes = vec![vote(personal); record.votes.len().max(record.required as usize)];
+        record.votes.extend((!automated.is_empty()).then(|| vote(automated)));
         record.status = ApprovalStatus::Used;
         self.put(key, Record::Approval(record));
-        let mut details = ApprovalDetailsRecord::of(&self.records, &tenant, approval);
+        let mut details = ApprovalDetailsRecord::of(&self.records, &self.tenant, approval);
         details.is_grant = true;
-        self.put(StateKey::ApprovalDetails(tenant.clone(), approval.to_owned()), Record::ApprovalDetails(details));
-        self.put(
-            StateKey::CredentialName(tenant.clone(), name.clone()),
-            Record::CredentialName(CredentialNameRecord { token_hash }),
-        );
-        let credential = CredentialRecord { tenant, name, role: Role::Approver, subject: None, revoked: false };
-        self.put(StateKey::Credential(token_hash), Record::Credential(credential));
+        self.put(StateKey::ApprovalDetails(self.tenant.clone(), approval.to_owned()), Record::ApprovalDetails(details));
     }
 
     /// Assumes that a call which the record did not let run was redeemed and succeeded, so that its run gets the tool's taint.

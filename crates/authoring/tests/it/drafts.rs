@@ -139,8 +139,11 @@ async fn a_call_that_would_wait_is_assumed_to_be_approved() {
     let paid = ["{evaluate: {tool: pay, args: {amount: 40}, run: r}, save: paid}", "{redeem: {decision: paid}}"];
     let history = record(&bundle("", &[ALLOW]), None, &paid.repeat(40)).await;
     assert_eq!(changes(&preview(&history, "", &[ASK, ALLOW])), [(NewlyWaiting, "APPROVAL_REQUIRED", 40)]);
-    let limited = preview(&history, BUDGET, &[ASK, ALLOW]);
-    assert_eq!((limited.newly_waiting, limited.newly_denied), (2, 38));
+    for approval in ["{}", "{role: treasury, required: 2}", "{reviewer: model, required: 1}", "{signed: true}"] {
+        let ask = ASK.replace("escalate", &format!("escalate, approval: {approval}"));
+        let limited = preview(&history, BUDGET, &[&ask, ALLOW]);
+        assert_eq!((limited.newly_waiting, limited.newly_denied), (2, 38), "{approval}");
+    }
 }
 
 #[tokio::test]

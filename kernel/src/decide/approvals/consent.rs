@@ -64,6 +64,9 @@ pub fn counting_votes<'a>(
 ) -> Vec<&'a Vote> {
     let found = state.named(StateKey::Approval, tenant, &[approval]);
     let Some(Record::Approval(known)) = found.as_deref().filter(|_| !votes.is_empty()) else { return Vec::new() };
+    if votes.iter().all(|vote| state.assumes(vote)) {
+        return votes.iter().collect();
+    }
     let ballot = Ballot::of(state, tenant, approval, known);
     let counts = |vote: &&Vote| {
         let Some(role) = credentials::voting_role(state, tenant, vote) else { return false };
