@@ -3,10 +3,10 @@ name: support
 tools:
   - name: get_customer
     category: read
-    remember: [{fact: email, key: result.id, value: result.email}]
+    remember: [{fact: email, when: has(result.id), key: result.id, value: result.email}]
   - name: get_order
     category: read
-    remember: [{fact: owner, key: result.id, value: result.customer}]
+    remember: [{fact: owner, when: has(result.id), key: result.id, value: result.customer}]
   - name: refund
     inputs: {order: {type: string, required: true}, amount: {type: number, required: true, min: 0}}
   - name: send_mail

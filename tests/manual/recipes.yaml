@@ -36,6 +36,8 @@ scenarios:
       - {evaluate: {tool: refund, args: {order: A-1}}, end_user: ann, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
       - {evaluate: {tool: get_order}, end_user: ann, result: {id: A-1, customer: ann}}
       - {evaluate: {tool: get_order}, end_user: ann, result: {id: B-2, customer: bob}}
+      - {evaluate: {tool: get_order}, end_user: ann, result: {error: not found}}
+      - {evaluate: {tool: get_order}, end_user: ann, result: {id: null, error: not found}}
       - {evaluate: {tool: refund, args: {order: A-1}}, end_user: ann, expect: {verdict: allow}}
       - {evaluate: {tool: refund, args: {order: B-2}}, end_user: ann, expect: {verdict: deny, codes: [RULE_DENIED]}}
       - {evaluate: {tool: get_order}, end_user: "42", result: {id: C-3, customer: 42}}
@@ -59,6 +61,10 @@ scenarios:
       - {evaluate: {tool: pay, args: {to: DE05}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
       - {evaluate: {tool: list_blocked}, result: {error: timeout, payees: [], total: 0}}
       - {evaluate: {tool: pay, args: {to: DE06}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
+      - {evaluate: {tool: list_blocked}, result: {ok: false, payees: [], total: 0}}
+      - {evaluate: {tool: pay, args: {to: DE10}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
+      - {evaluate: {tool: list_blocked}, result: {payees: [DE09], total: 1, next_cursor: c}}
+      - {evaluate: {tool: pay, args: {to: DE11}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
       - {evaluate: {tool: list_blocked}, result: {payees: ["DE07 "], total: 1}}
       - {evaluate: {tool: pay, args: {to: DE07}}, expect: {verdict: deny, codes_include: [FACT_MISSING]}}
       - {evaluate: {tool: list_blocked}, result: {payees: [], total: 0}}

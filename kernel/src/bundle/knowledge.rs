@@ -221,9 +221,12 @@ impl Knowledge {
                 (false, false) => Some(format!(
                     "no look-up in this run has returned the `{fact}` that the call needs; if you have not yet, call {lookups} first"
                 )),
-                (true, false) if self.view.lacks_listing(fact) => Some(format!(
-                    "the call needs a recent and complete list `{fact}`; call {lookups} without arguments. If that does not help, tell the user: the result may be too large, or not fit the policy's `remember`"
+                (true, false) if self.view.lacks_listing(fact) && self.view.has_lost_rows(fact) => Some(format!(
+                    "the last look-up of the list `{fact}` failed, or its result was too large or did not fit the policy's `remember`; call {lookups} without arguments, and tell the user if that does not help"
                 )),
+                (true, false) if self.view.lacks_listing(fact) => {
+                    Some(format!("the call needs a recent and complete list `{fact}`; call {lookups} without arguments"))
+                }
                 (true, false) if !self.view.has_all_rows(fact) => Some(format!(
                     "`{fact}` is incomplete in this run, for example because a result was too large or did not fit the policy's `remember`; call {lookups}, and tell the user if that does not help"
                 )),

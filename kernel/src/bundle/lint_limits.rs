@@ -27,6 +27,7 @@ pub(super) fn lint(bundle: &CompiledBundle, d: &mut Diagnostics) {
         uncapped(bundle, budget, d);
     }
     writable_facts(bundle, d);
+    optional_deny_lists(bundle, d);
 }
 
 fn uncharged(bundle: &CompiledBundle, budget: &Budget, d: &mut Diagnostics) {
@@ -70,6 +71,27 @@ fn uncapped(bundle: &CompiledBundle, budget: &Budget, d: &mut Diagnostics) {
             budget.id
         );
         d.lint(budget.at(), LintKind::CallerControlled, message);
+    }
+}
+
+/// A fact that is no list is empty until it is looked up, so an agent that skips the look-up is on no deny list.
+fn optional_deny_lists(bundle: &CompiledBundle, d: &mut Diagnostics) {
+    let conditions =
+        bundle.rules.iter().filter_map(|rule| Some((rule.condition.as_ref()?, rule.verdict >= Verdict::Compute)));
+    let missed: BTreeSet<&str> =
+        conditions.flat_map(|(condition, passes)| condition.facts_missed_for(passes)).collect();
+    for tool in bundle.tools() {
+        for clause in tool.facts.remember.iter().filter(|clause| missed.contains(&*clause.fact)) {
+            let (name, fact) = (&tool.name, &clause.fact);
+            let selects =
+                clause.each.iter().chain(clause.when.iter().filter(|_| clause.is_lookup(tool))).any(Cel::reads_result);
+            if selects && !bundle.facts.tables.get(fact).is_some_and(|known| known.is_list) {
+                let message = format!(
+                    "a rule lets a call pass if `{fact}` has no row for it, which is so if the agent never calls `{name}`; for a deny list, give `{name}` `category: read` and `forget: [{{fact: {fact}}}]`, or remember a flag as `value` and test that"
+                );
+                d.lint(clause.at, LintKind::CallerControlled, message);
+            }
+        }
     }
 }
 

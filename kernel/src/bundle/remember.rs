@@ -90,7 +90,7 @@ pub(super) struct Definition {
     /// Digest of the clauses that remember and forget it.
     pub(super) digest: Hash,
     has_keys: bool,
-    is_list: bool,
+    pub(super) is_list: bool,
     /// Whether a row can have another value than `true`.
     pub(super) has_values: bool,
     /// The number of clauses that remember it.

@@ -9,7 +9,7 @@ use crate::command::Completion;
 use crate::facts::FactView;
 use crate::limits::{EXCLUDED_ROWS_MAX, FACT_BYTES_MAX, RUN_FACT_TABLES_MAX, RUNNING_FACT_CALLS_MAX};
 use crate::state::keys::FactsRecord;
-use crate::state::keys::facts::{Change, FactRow, FactTable, FactValue, RunningCall};
+use crate::state::keys::facts::{Change, FactDefinition, FactRow, FactTable, FactValue, RunningCall};
 
 /// The outcome of a call whose tool remembers or forgets.
 pub(super) struct CallOutcome<'a> {
@@ -25,15 +25,14 @@ pub(super) struct CallOutcome<'a> {
 /// Notes a call that will change a fact.
 pub(super) fn start(record: &mut FactsRecord, view: &FactView, fact: &str, call: RunningCall, entry: Seq) {
     let Some(definition) = view.definitions.get(fact) else { return };
+    // Only the look-up of a list that no other tool adds to makes up for the calls before its definition.
+    let is_late = |definition: &FactDefinition| definition.is_list && definition.time > view.opened;
     record.tables.retain(|table| table.environment != view.environment || view.definitions.contains_key(&table.name));
     for table in record.tables.iter_mut().filter(|table| table.environment == view.environment) {
-        let Some(since) = view.definitions.get(&table.name).map(|now| now.since).filter(|since| *since != table.since)
-        else {
-            continue;
-        };
+        let Some(new) = view.definitions.get(&table.name).filter(|new| new.since != table.since) else { continue };
         // A write that is still running can make rows of the new definition untrue.
         table.running.retain(|call| call.change != Change::Adds);
-        (table.since, table.rows, table.is_incomplete) = (since, Vec::new(), false);
+        (table.since, table.rows, table.is_incomplete) = (new.since, Vec::new(), is_late(new));
         table.listing = None;
     }
     let is_it = |table: &FactTable| table.name == fact && table.environment == view.environment;
@@ -43,7 +42,8 @@ pub(super) fn start(record: &mut FactsRecord, view: &FactView, fact: &str, call:
             return;
         }
         let (environment, name) = (view.environment.clone(), fact.to_owned());
-        record.tables.push(FactTable { environment, name, since: definition.since, ..FactTable::default() });
+        let (since, is_incomplete) = (definition.since, is_late(definition));
+        record.tables.push(FactTable { environment, name, since, is_incomplete, ..FactTable::default() });
     }
     let running: usize = record.tables.iter().map(|table| table.running.len()).sum();
     let Some(table) = record.tables.iter_mut().find(|table| is_it(table)) else { return };
@@ -94,8 +94,7 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
             clauses.filter_map(|clause| remember(table, view, outcome, (clause, &remembering), is_stale)).collect();
         if let Some(replaced) = replaced {
             let is_read = !is_stale && !are_read.is_empty() && !are_read.contains(&false);
-            let decision = ended.first().map_or(entry, |call| call.decision);
-            end_list(table, outcome, replaced, is_read.then_some(decision));
+            end_list(table, outcome, replaced, ended.first().filter(|_| is_read));
         }
         let omission = remembering.first().filter(|_| !are_read.is_empty()).map(|call| Omission {
             decision: call.decision,
@@ -121,11 +120,11 @@ fn take_list(table: &mut FactTable, template: &FactRow) -> Vec<FactRow> {
 }
 
 /// A list that was not read has not found the `replaced` rows gone. One that was makes up for the earlier calls of its tool.
-fn end_list(table: &mut FactTable, outcome: &CallOutcome<'_>, replaced: Vec<FactRow>, read_by: Option<Seq>) {
-    let ages = outcome.extraction.remembering(&table.name).map(|clause| until(clause, &outcome.template));
+fn end_list(table: &mut FactTable, outcome: &CallOutcome<'_>, replaced: Vec<FactRow>, read_by: Option<&RunningCall>) {
+    let ages = outcome.extraction.remembering(&table.name).map(|clause| until(clause, read_by, &outcome.template));
     let until = ages.min().unwrap_or(outcome.template.until);
     let listing = read_by.filter(|_| outcome.extraction.is_unfiltered());
-    let listing = listing.map(|decision| FactRow { decision, until, ..outcome.template.clone() });
+    let listing = listing.map(|call| FactRow { decision: call.decision, until, ..outcome.template.clone() });
     if listing.as_ref().map(|new| &new.end_user) != table.listing.as_ref().map(|old| &old.end_user) {
         table.changed = outcome.template.entry;
     }
@@ -139,13 +138,19 @@ fn end_list(table: &mut FactTable, outcome: &CallOutcome<'_>, replaced: Vec<Fact
         table.is_incomplete = false;
         // A call that forgets nothing any more has ended with an unknown outcome.
         let forgetting = table.running.iter().filter(|call| call.change == Change::Forgets);
-        let running: BTreeSet<String> = forgetting.map(|call| call.call.clone()).collect();
+        let mut running: BTreeSet<String> = forgetting.map(|call| call.call.clone()).collect();
+        // An earlier look-up may never end. If it does, it finds that it is not running, and the list becomes unknown.
+        let is_superseded = |call: &&RunningCall| {
+            call.change != Change::Forgets && read_by.is_some_and(|own| call.started < own.started)
+        };
+        table.running.iter().filter(is_superseded).for_each(|call| _ = running.remove(&call.call));
         table.running.retain(|call| running.contains(&call.call));
     }
 }
 
-fn until(clause: &Remember, template: &FactRow) -> Time {
-    clause.max_age.map_or(template.until, |age| Time(template.time.0.saturating_add(age)))
+fn until(clause: &Remember, call: Option<&RunningCall>, template: &FactRow) -> Time {
+    let started = call.map_or(template.time, |call| call.started);
+    clause.max_age.map_or(template.until, |age| Time(started.0.saturating_add(age)))
 }
 
 /// Stores the rows of one clause, and returns whether it could read them; `None` if the call has failed.
@@ -173,7 +178,7 @@ fn remember(
             keys.into_iter().map(|key| (key, None)).collect()
         }
     };
-    let until = until(clause, &outcome.template);
+    let until = until(clause, calls.first().copied(), &outcome.template);
     let decision = calls.first().map_or(outcome.template.decision, |call| call.decision);
     // If a row is missing, it may have been the first.
     let is_list = outcome.extraction.replaces(&table.name);

@@ -51,7 +51,7 @@ pub(super) fn started(state: &mut impl StateWrite, at: &EntryFacts, decision: Se
     let view = view_of(state, call, at.time);
     change(state, &call.tenant, &call.run_id, at.time, |record| {
         for (fact, key, change) in extraction.targets() {
-            let running = RunningCall { call: call.call_id().to_owned(), decision, key, change };
+            let running = RunningCall { call: call.call_id().to_owned(), decision, started: at.time, key, change };
             fact_tables::start(record, &view, fact, running, at.seq);
         }
     });

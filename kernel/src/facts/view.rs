@@ -74,10 +74,15 @@ impl FactView {
 
     /// Whether the table has a row for every result of the run that has arrived.
     pub(crate) fn has_all_rows(&self, name: &str) -> bool {
-        self.definitions.get(name).is_some_and(|definition| definition.time <= self.opened)
+        // The table of a list that is newer than the run starts as incomplete.
+        self.definitions.get(name).is_some_and(|definition| definition.is_list || definition.time <= self.opened)
             && !self.stored().is_some_and(|record| record.lacks_tables)
-            && !self.table(name).is_some_and(|table| table.is_incomplete)
+            && !self.has_lost_rows(name)
             && !self.lacks_listing(name)
+    }
+
+    pub(crate) fn has_lost_rows(&self, name: &str) -> bool {
+        self.table(name).is_some_and(|table| table.is_incomplete)
     }
 
     /// Whether the fact is a list that this end user has not recently received whole.

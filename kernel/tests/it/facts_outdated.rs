@@ -1,5 +1,6 @@
 //! A row must not stay known once a later result or a write may have made it untrue, and its record must confirm no guess.
 
+use assent_kernel::bundle::check;
 use assent_kernel::command::Complete;
 use assent_kernel::command::Completion::{Failure, Success, Suspended, Unknown};
 use assent_kernel::event::OUTPUT_ROLE;
@@ -11,6 +12,7 @@ use crate::call_lifecycle::{for_user, replays, world_at};
 use crate::facts::{DESK, PENDING, cancel, desk, look_up, pay, refund};
 use crate::facts_traps::overwriting;
 use crate::support::World;
+use crate::support::calls::activate_source;
 use crate::support::desk::*;
 use crate::support::erasure::erase_all;
 
@@ -130,7 +132,13 @@ fn verdicts(world: &mut World) -> [Verdict; 2] {
 
 #[test]
 fn a_deny_list_needs_a_recent_unfiltered_look_up_of_the_same_end_user() {
-    let spoilers: [fn(&mut World); 5] = [
+    let spoilers: [fn(&mut World); 6] = [
+        |world| {
+            let slow = start(world, for_user("ann", call("list", "{}")));
+            world.clock += 31_000_000;
+            slow.finish(world, Success, r#"["A"]"#);
+            world.clock += 30_000_000;
+        },
         |world| start(world, for_user("ann", call("unblock", r#"{"to":"A"}"#))).finish(world, Failure, ""),
         |world| world.clock += 61_000_000,
         |world| perform(world, for_user("ann", call("list", r#"{"page":2}"#)), "[]"),
@@ -402,5 +410,38 @@ fn records_with_erasable_text_are_salted() {
     let stored = world.state.export();
     for salt in before {
         assert!(!stored.iter().any(|(_, record)| record.windows(32).any(|bytes| bytes == salt)));
+    }
+}
+
+#[test]
+fn a_new_look_up_replaces_one_that_hangs_and_one_of_an_earlier_policy() {
+    let mut world = world_at(13, DENY_LIST);
+    let hung = start(&mut world, for_user("ann", call("list", "{}")));
+    world.clock += 1_000_000;
+    perform(&mut world, for_user("ann", call("list", "{}")), r#"["A"]"#);
+    assert_eq!(verdicts(&mut world), [Deny, Allow]);
+    hung.finish(&mut world, Success, "[]");
+    assert_eq!(verdicts(&mut world), [Deny, Deny], "its late result lifts no block");
+    world.clock += 1_000_000;
+    activate_source(&mut world, &DENY_LIST.replace("key: item", "key: string(item)"));
+    assert_eq!(verdicts(&mut world), [Deny, Deny]);
+    perform(&mut world, for_user("ann", call("list", "{}")), r#"["B"]"#);
+    assert_eq!(verdicts(&mut world), [Allow, Deny]);
+    replays(&world);
+}
+
+#[test]
+fn lint_finds_a_deny_list_that_needs_no_look_up() {
+    let warns =
+        |source: &str| check(source.as_bytes()).1.iter().any(|lint| lint.message.contains("never calls `list`"));
+    assert!(!warns(DENY_LIST));
+    for open in [
+        DENY_LIST.replace("category: read", "category: external_effect"),
+        DENY_LIST.replace("forget: [{fact: flagged}], ", ""),
+    ] {
+        let with = |rule: &str| warns(&open.replace("args.to in facts.flagged, decision: deny", rule));
+        assert!(warns(&open) && with("'!(args.to in facts.flagged)', decision: allow"));
+        assert!(with("'facts.flagged.exists(key, key == args.to)', decision: escalate"));
+        assert!(!with("'!(args.to in facts.flagged)', decision: deny"), "an allow list");
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::functions::Function;
-use super::{Cel, Compare, Expr, Kind, Name, Reading};
+use super::{Cel, Compare, Expr, Kind, Name, Quantifier, Reading};
 use crate::bundle::error::{Diagnostics, LintKind, Position, nearest_hint};
 use crate::bundle::limits::{ERRORS_MAX, FACT_MEMBERS_MAX};
 use crate::bundle::pattern::lint_boundaries;
@@ -90,6 +90,26 @@ impl Cel {
         (!fits).then(|| (literal.at, format!("{}, but is compared with {}", field.describe(), self.quote(literal))))
     }
 
+    /// The facts in which a missing key helps the condition to have this value.
+    pub(in crate::bundle) fn facts_missed_for(&self, value: bool) -> Vec<&str> {
+        let (mut pending, mut facts) = (vec![(&self.root, value)], Vec::new());
+        while let Some((expr, value)) = pending.pop() {
+            match &expr.kind {
+                Kind::Not(inner) => pending.push((inner, !value)),
+                Kind::And(a, b) | Kind::Or(a, b) => pending.extend([(&**a, value), (&**b, value)]),
+                Kind::Quantified(Quantifier::All | Quantifier::Exists, on, body) => {
+                    pending.push((body, value));
+                    let needs_row = value != matches!(expr.kind, Kind::Quantified(Quantifier::All, ..));
+                    facts.extend(fact_of(on).filter(|_| !needs_row));
+                }
+                Kind::In(_, on) if !value => facts.extend(fact_of(on)),
+                Kind::HasFact(fact) if !value => facts.push(fact),
+                _ => {}
+            }
+        }
+        facts
+    }
+
     /// Adds the lints of what it reads from the rows of these facts.
     pub(in crate::bundle) fn lint_rows(&self, facts: &BTreeMap<&str, Rows<'_>>, at: Position, d: &mut Diagnostics) {
         let room = ERRORS_MAX.saturating_sub(d.lints.len());
@@ -150,6 +170,10 @@ impl Rows<'_> {
         }
         format!("its members are {}", self.shown().collect::<Vec<_>>().join(", "))
     }
+}
+
+fn fact_of(expr: &Expr) -> Option<&str> {
+    if let Kind::Fact(name) = &expr.kind { Some(name) } else { None }
 }
 
 /// The rows of which an expression is one.

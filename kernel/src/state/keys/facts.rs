@@ -83,6 +83,8 @@ record! {
         /// The call's id.
         pub(crate) call: String as Text<NAME_BYTES_MAX>,
         pub(crate) decision: Seq,
+        /// The time of its redemption. Its result may be that old.
+        pub(crate) started: Time,
         /// The key that it changes; `None` if that may be any.
         pub(crate) key: Option<String> as Text<FACT_KEY_BYTES_MAX>,
         pub(crate) change: Change,
