@@ -59,7 +59,7 @@ pub use payload::{
     QUESTION_ROLE, REFUSAL_ROLE, REPLACEMENT_ROLE, SALT_ROLE, STEP_ROLE, VALUE_ROLE,
 };
 pub use payload_reads::PayloadsRead;
-pub use person::{OwnerSet, PersonLinked, PersonNamed, PersonUnlinked};
+pub use person::{OwnerSet, PersonLinked, PersonNamed, PersonUnlinked, RolesEnded};
 pub use quota::{QuotaExceeded, QuotasSet};
 pub use recovery::{EntriesLost, LedgerRestored, OperatorRecovered};
 pub use retention::{HoldPlaced, HoldReleased, RetentionConfigured, RetentionEnded, TenantOffboarded, TenantSwept};
@@ -221,6 +221,7 @@ event_bodies! {
         PersonUnlinked(PersonUnlinked),
         PersonNamed(PersonNamed),
         OwnerSet(OwnerSet),
+        RolesEnded(RolesEnded),
     }
     others {
         LedgerCreated(LedgerCreated),

@@ -52,6 +52,7 @@ kinds! {
     PAYLOAD_READ = "assent.payload.read",
     PERSON_LINKED = "assent.person.linked",
     PERSON_NAMED = "assent.person.named",
+    PERSON_ROLES_ENDED = "assent.person.roles-ended",
     PERSON_UNLINKED = "assent.person.unlinked",
     PRINCIPAL_DISABLED = "assent.principal.disabled",
     PRINCIPAL_ENABLED = "assent.principal.enabled",

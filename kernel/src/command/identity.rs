@@ -102,6 +102,19 @@ commands! {
             /// The new owner, if any.
             owner: Option<String> as Subject,
         };
+        /// Ends the credential roles that a verified token no longer gets. A node proposes it even if it refuses the token.
+        80 "end-roles" since 13 [Node] EndRoles {
+            /// The tenant.
+            tenant: TenantId,
+            /// The issuer's name.
+            issuer: String as Name,
+            /// The token's subject, with the issuer's prefix.
+            subject: String as Subject,
+            /// The issuer's roles that the token does not get.
+            roles: Vec<Role> as List<Plain, { Role::ALL.len() }>,
+            /// The token's `iat`, or its `exp` if it has none.
+            token_issued: Time,
+        };
     }
 }
 
@@ -138,10 +151,12 @@ part! {
     #[derive(Debug, Clone, PartialEq, Eq, Default)]
     #[non_exhaustive]
     pub struct TokenGrants {
-        /// Digests of verified claims. Subjects that show the same one are one person.
+        /// Digests of verified claims. Subjects that show the same one are one person; an agent only stops with that person.
         pub links: Vec<Hash> as List<Plain, TOKEN_LINKS_MAX>,
         /// The policy roles that its claims are mapped to.
         pub policy_roles: Vec<String> as List<Name, ISSUER_ITEMS_MAX>,
+        /// The `iat` of a person's token, or its `exp` if it has none. It is compared only with that of the subject's other tokens.
+        pub token_issued: Option<Time>,
     }
 }
 
@@ -152,7 +167,7 @@ impl TokenGrants {
         links.dedup();
         policy_roles.sort_unstable();
         policy_roles.dedup();
-        TokenGrants { links, policy_roles }
+        TokenGrants { links, policy_roles, token_issued: None }
     }
 }
 

@@ -158,7 +158,10 @@ pub(super) fn voting_role(state: &impl StateRead, tenant: &TenantId, vote: &Vote
             (role.unwrap_or(Role::Agent), Some(issuer_entry_of(name)?))
         }
     };
-    let stands = |entry| IssuerOptionsRecord::standing(state, tenant, entry).is_some_and(|terms| terms.keeps(role));
+    let stands = |entry| {
+        IssuerOptionsRecord::standing(state, tenant, entry)
+            .is_some_and(|terms| terms.keeps(state, tenant, &vote.approver, role))
+    };
     entry.is_none_or(stands).then_some(role)
 }
 

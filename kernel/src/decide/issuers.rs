@@ -7,14 +7,14 @@ use super::context::Context;
 use super::people::{Person, is_disabled_person};
 use super::{credentials, principals};
 use crate::command::{IdentityCommand, Role, TokenGrants, VerifiedToken};
-use crate::event::{CredentialExchanged, Event, IssuerRemoved, IssuerSet, OwnerSet, PersonLinked};
+use crate::event::{CredentialExchanged, Event, IssuerRemoved, IssuerSet, OwnerSet, PersonLinked, RolesEnded};
 use crate::limits::{ISSUERS_MAX, PERSON_SUBJECTS_MAX};
 use crate::refusal::Refusal;
 use crate::rules::Version;
 use crate::state::keys::{HolderRecord, IssuerOptionsRecord, IssuersRecord, NameRecord, PersonRecord};
 use crate::state::{StateKey, StateRead};
 use crate::terms::issuer::{Issuer, IssuerOptions, VerifiedIdentity, exchanged_name, matches_pattern};
-use crate::terms::person::has_duties;
+use crate::terms::person::{account_claim, has_duties};
 
 /// Decides a command about people, issuers or expiring credentials.
 pub(super) fn decide<S: StateRead>(ctx: &Context<'_, S>, command: &IdentityCommand) -> Result<Vec<Event>, Refusal> {
@@ -28,6 +28,10 @@ pub(super) fn decide<S: StateRead>(ctx: &Context<'_, S>, command: &IdentityComma
         }
         IdentityCommand::ExchangeToken(token) => exchange(ctx, token, &TokenGrants::default()),
         IdentityCommand::SignIn { token, grants } => exchange(ctx, token, grants),
+        IdentityCommand::EndRoles { tenant, issuer, subject, roles, token_issued } => {
+            let (issuer, roles, subject) = (issuer.clone(), roles.clone(), subject.clone());
+            end_roles(ctx, tenant, RolesEnded { issuer, roles, subject, token_issued: *token_issued })
+        }
         IdentityCommand::Link { tenant, subject, other } => {
             principals::link(ctx, tenant, PersonLinked { other: other.clone(), subject: subject.clone() })
         }
@@ -147,9 +151,17 @@ fn exchange<S: StateRead>(
     if !grants.policy_roles.iter().all(|role| options.policy_roles.iter().any(|mapping| mapping.role == *role)) {
         return Err(Refusal::TokenRefused { reason: "the issuer does not give this policy role".to_owned() });
     }
-    let mut grants = if is_person { grants.clone() } else { TokenGrants::default() };
+    let mut grants = grants.clone();
+    grants.policy_roles.retain(|_| is_person);
     let known = PersonRecord::of(ctx.state, tenant, subject);
-    if token_expires < known.narrowed_until {
+    let issued = grants.token_issued.unwrap_or(token_expires);
+    check_issued(issued)?;
+    if known.is_outdated(&issuer.name, issued) {
+        let is_new = is_person && known.has_newer(&issuer.name, issued) && !known.credential_roles.contains(&role);
+        if is_new || known.has_lost(&issuer.name, role) {
+            let reason = "the subject has signed in with a newer token, so this one adds no role; sign in again";
+            return Err(Refusal::TokenRefused { reason: reason.to_owned() });
+        }
         grants.policy_roles.retain(|role| known.policy_roles.contains(&(issuer.name.clone(), role.clone())));
     }
     // Before kernel version 13, two providers could be trusted with the same subjects for other roles.
@@ -157,7 +169,9 @@ fn exchange<S: StateRead>(
         grants.links.clear();
     }
     let linked = if knows_people { new_links(ctx.state, token, &grants)? } else { Vec::new() };
-    let aliases = if is_person || names_accounts(issuer) || !knows_people { token.aliases.clone() } else { Vec::new() };
+    // The tokens of an agent that many users share, under a claim such as `client_id`, name the user that it acts for.
+    let has_own_names = is_person || account_claim(issuer).is_some() || !knows_people;
+    let aliases = if has_own_names { token.aliases.clone() } else { Vec::new() };
     let longest = Time(ctx.now.0.saturating_add(u64::from(issuer.lifetime_seconds) * 1_000_000));
     let expires = longest.min(if issuer.outlive_token { Time::MAX } else { token_expires });
     let (claims, issuer_url) = (token.claims.clone(), issuer.url.clone());
@@ -179,10 +193,18 @@ fn exchange<S: StateRead>(
     Ok(vec![ctx.event(tenant, body)])
 }
 
-/// Whether each subject is one account. The tokens of an agent that many users share, under a claim such as `client_id`, name whoever it acts for.
-fn names_accounts(issuer: &Issuer) -> bool {
-    let claim = issuer.subject_claim.as_str();
-    ["sub", "oid", "email"].contains(&claim.strip_prefix('/').unwrap_or(claim)) || claim == issuer.trusted_email_claim
+/// Records only the roles that the subject still has, so that repeating a refused sign-in adds no entry.
+fn end_roles<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, body: RolesEnded) -> Result<Vec<Event>, Refusal> {
+    credentials::require_tenant(ctx, tenant)?;
+    IssuersRecord::of(ctx.state, tenant).named(&body.issuer).ok_or(Refusal::IssuerUnknown)?;
+    check_issued(body.token_issued)?;
+    let known = PersonRecord::of(ctx.state, tenant, &body.subject);
+    let ends = |role: &Role| *role != Role::Agent && body.roles.contains(role) && !known.has_lost(&body.issuer, *role);
+    let roles: Vec<Role> = known.credential_roles.iter().copied().filter(ends).collect();
+    if roles.is_empty() || known.has_newer(&body.issuer, body.token_issued) {
+        return Err(Refusal::Unchanged);
+    }
+    Ok(vec![ctx.event(tenant, RolesEnded { roles, ..body })])
 }
 
 /// The subjects that a token's verified claims link to its own. Refuses the token if it shows a disabled person.
@@ -203,12 +225,17 @@ fn new_links(state: &impl StateRead, token: &VerifiedToken, grants: &TokenGrants
         if is_disabled_person(state, tenant, &other) {
             return Err(Refusal::PrincipalDisabled);
         }
-        if subjects.len() + known.linked.len() < PERSON_SUBJECTS_MAX {
+        if token.role != Role::Agent && subjects.len() + known.linked.len() < PERSON_SUBJECTS_MAX {
             subjects.extend(known.linked.into_iter().chain([other.clone()]));
             linked.push(other);
         }
     }
     Ok(linked)
+}
+
+fn check_issued(issued: Time) -> Result<(), Refusal> {
+    let refusal = Refusal::Malformed { field: "the token's iat", expected: "before the year 10000" };
+    if issued <= Time::MAX { Ok(()) } else { Err(refusal) }
 }
 
 fn check_terms(issuer: &Issuer, token: &VerifiedToken, now: Time) -> Result<(), &'static str> {

@@ -18,6 +18,8 @@ pub struct Person<'a> {
     subject: &'a str,
     linked: Vec<String>,
     aliases: Vec<Hash>,
+    /// See [`PersonRecord::accounts`].
+    accounts: Vec<Hash>,
     issuer: Option<String>,
     has_address: bool,
     name_entry: Option<Seq>,
@@ -34,7 +36,8 @@ impl<'a> Person<'a> {
             return person;
         }
         let knows_people = Version::in_force(state).knows_people();
-        let linked = PersonRecord::of(state, tenant, subject).linked;
+        let PersonRecord { linked, accounts, is_separate, .. } = PersonRecord::of(state, tenant, subject);
+        person.accounts = if is_separate { Vec::new() } else { accounts };
         for name in linked.iter().map(String::as_str).chain([subject]) {
             person.aliases.extend(if knows_people { digests(tenant, name) } else { vec![alias(tenant, name)] });
             let known = HolderRecord::of(state, tenant, name).and_then(|holder| holder.person).unwrap_or_default();
@@ -69,8 +72,17 @@ impl<'a> Person<'a> {
     }
 
     fn bare(subject: &'a str) -> Person<'a> {
-        let (linked, aliases) = (Vec::new(), Vec::new());
-        Person { subject, linked, aliases, issuer: None, has_address: false, name_entry: None, former_void: Seq(0) }
+        let (linked, aliases, accounts) = (Vec::new(), Vec::new(), Vec::new());
+        Person {
+            subject,
+            linked,
+            aliases,
+            accounts,
+            issuer: None,
+            has_address: false,
+            name_entry: None,
+            former_void: Seq(0),
+        }
     }
 
     pub(super) fn with_aliases(mut self, more: &[Hash]) -> Person<'a> {
@@ -122,9 +134,15 @@ impl<'a> Person<'a> {
         self.subjects().map(str::to_owned).chain(spelt)
     }
 
-    /// The disabled principal that stops the person, if there is one. Their own subject comes first.
+    /// The disabled principal that stops the person, if there is one. Their own subject comes first. An agent also stops with the people whose
+    /// account it uses.
     pub fn disabled_by(&self, state: &impl StateRead, tenant: &TenantId) -> Option<String> {
-        self.switches(state, tenant).find(|subject| is_disabled(state, tenant, subject) == Some(true))
+        let switch_of = |person: &Person<'_>| {
+            person.switches(state, tenant).find(|subject| is_disabled(state, tenant, subject) == Some(true))
+        };
+        let users = self.accounts.iter().flat_map(|digest| NameRecord::of(state, tenant, *digest).proven);
+        let mut users = users.filter(|user| !PersonRecord::of(state, tenant, user).is_separate);
+        switch_of(self).or_else(|| users.find_map(|user| switch_of(&Person::of(state, tenant, &user))))
     }
 
     /// Whether disabling a subject would stop the person.

@@ -1,5 +1,5 @@
-//! Subjects of a tenant: registered before they are allowed anything. A disabled one can be enabled again; what it held, waited for
-//! or was allowed before is dead for good. From kernel version 13 on, one switch covers all subjects of a person.
+//! Subjects of a tenant: registered before they are allowed anything. A disabled one can be enabled again; its earlier leases,
+//! waiting calls and decisions stay void. From kernel version 13 on, one switch covers all subjects of a person.
 
 use assent_ledger::ids::TenantId;
 

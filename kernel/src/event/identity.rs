@@ -5,7 +5,7 @@ use assent_ledger::ids::{Seq, TenantId, Time};
 
 use super::parts::Named;
 use super::plain::Plain;
-use crate::codec::json::{self, Clock, Flat, List, Nested, Rare, body, object, pairs};
+use crate::codec::json::{self, Clock, Flat, List, Nested, One, Rare, body, object, pairs};
 use crate::command::{CommandBody, IdentityCommand, TokenGrants, VerifiedToken};
 use crate::evolve::{issuers, people};
 use crate::expiry;
@@ -102,7 +102,11 @@ object! {
         userinfo: bool as Rare,
     }
     "a policy role mapping" PolicyRoleMapping { claim: String as Rare, role: String, value: String as Rare }
-    "a token's grants" TokenGrants { links: Vec<Hash> as List<json::Plain>, policy_roles: Vec<String> as List<json::Plain> }
+    "a token's grants" TokenGrants {
+        links: Vec<Hash> as List<json::Plain>,
+        policy_roles: Vec<String> as List<json::Plain>,
+        token_issued: Option<Time> as One<Clock>,
+    }
     "a verified identity" VerifiedIdentity {
         claims: Vec<(String, String)> as List<Named>,
         credential: String,

@@ -3,10 +3,11 @@
 use assent_ledger::ids::{TenantId, Time};
 
 use super::plain::Plain;
-use crate::codec::json::body;
+use crate::codec::json::{self, Clock, List, body};
 use crate::command::{CommandBody, IdentityCommand};
 use crate::evolve::people;
 use crate::state::StateWrite;
+use crate::terms::role::Role;
 
 body! {
     /// Two subjects, and those that are linked to either, are one person.
@@ -30,6 +31,19 @@ body! {
     "assent.person.named" => struct PersonNamed {
         /// One of the person's subjects.
         subject: String,
+    }
+
+    /// A token has shown that an issuer no longer gives a subject these credential roles.
+    #[non_exhaustive]
+    "assent.person.roles-ended" => struct RolesEnded {
+        /// The issuer's name.
+        issuer: String,
+        /// The roles, sorted.
+        roles: Vec<Role> as List<json::Plain>,
+        /// The subject.
+        subject: String,
+        /// The token's `iat`, or its `exp` if it has none.
+        token_issued: Time as Clock,
     }
 
     /// A principal has another owner, or none.
@@ -70,6 +84,17 @@ impl Plain for PersonNamed {
 
     fn command(&self, tenant: TenantId, _: Time, name: Vec<u8>) -> CommandBody {
         IdentityCommand::NamePerson { tenant, subject: self.subject.clone(), name }.into()
+    }
+}
+
+impl Plain for RolesEnded {
+    fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, _: Time) {
+        people::end_roles(state, tenant, self);
+    }
+
+    fn command(&self, tenant: TenantId, _: Time, _: Vec<u8>) -> CommandBody {
+        let RolesEnded { issuer, roles, subject, token_issued } = self.clone();
+        IdentityCommand::EndRoles { tenant, issuer, subject, roles, token_issued }.into()
     }
 }
 

@@ -7,7 +7,7 @@ use assent_ledger::ids::{Seq, TenantId, Time};
 
 use crate::decide::people::{Person, is_disabled};
 use crate::decide::progress;
-use crate::event::{BundleActivated, CredentialExchanged};
+use crate::event::{BundleActivated, CredentialExchanged, RolesEnded};
 use crate::limits::{FORMER_TIES_MAX, NAME_SUBJECTS_MAX};
 use crate::rules::Version;
 use crate::state::keys::person::FormerTie;
@@ -97,20 +97,23 @@ pub(crate) fn signed_in(state: &mut impl StateWrite, tenant: &TenantId, body: &C
         person.credential_roles.push(body.role);
         person.credential_roles.sort_unstable();
         person.credential_roles.dedup();
+        person.lost_roles.retain(|(known, role)| known != issuer || *role != body.role);
         // An agent's token often lacks the groups of the person whose account it uses.
-        if body.role != Role::Agent {
-            if person
-                .policy_roles
-                .iter()
-                .any(|(known, role)| known == issuer && !body.grants.policy_roles.contains(role))
-            {
-                person.narrowed_until = person.narrowed_until.max(body.token_expires);
-            }
-            person.policy_roles.retain(|(known, _)| known != issuer && trusted.named(known).is_some());
+        if body.role == Role::Agent {
+            person.accounts.clone_from(&body.grants.links);
+        } else {
+            let is_lost =
+                |(known, role): &(String, String)| known == issuer && !body.grants.policy_roles.contains(role);
+            let narrows = person.policy_roles.iter().any(is_lost);
+            note_token(person, &trusted, (issuer, body.grants.token_issued.unwrap_or(body.token_expires)), narrows);
+            person.policy_roles.retain(|(known, _)| known != issuer);
             person.policy_roles.extend(body.grants.policy_roles.iter().map(|role| (issuer.clone(), role.clone())));
         }
     });
-    for alias in body.aliases.iter().filter(|_| body.role != Role::Agent) {
+    if body.role == Role::Agent {
+        return;
+    }
+    for alias in &body.aliases {
         change_name(state, tenant, *alias, |name| name.is_shown = true);
     }
     for digest in &body.grants.links {
@@ -121,6 +124,25 @@ pub(crate) fn signed_in(state: &mut impl StateWrite, tenant: &TenantId, body: &C
         });
     }
     body.linked.iter().for_each(|other| link(state, tenant, subject, other));
+}
+
+pub(crate) fn end_roles(state: &mut impl StateWrite, tenant: &TenantId, body: &RolesEnded) {
+    let trusted = IssuersRecord::of(state, tenant);
+    change(state, tenant, &body.subject, |person| {
+        note_token(person, &trusted, (&body.issuer, body.token_issued), true);
+        person.lost_roles.extend(body.roles.iter().map(|role| (body.issuer.clone(), *role)));
+    });
+}
+
+/// Outdates an issuer's earlier tokens, and forgets removed issuers. `iat` counts seconds, so a token that takes a role away also outdates
+/// those of its own second.
+fn note_token(person: &mut PersonRecord, trusted: &IssuersRecord, (issuer, issued): (&str, Time), narrows: bool) {
+    let earlier = person.current_from.extract_if(.., |(known, _)| known == issuer).map(|(_, from)| from);
+    let from = earlier.fold(Time(issued.0.saturating_add(u64::from(narrows))).min(Time::MAX), Time::max);
+    person.current_from.retain(|(known, _)| trusted.named(known).is_some());
+    person.lost_roles.retain(|(known, _)| trusted.named(known).is_some());
+    person.policy_roles.retain(|(known, _)| trusted.named(known).is_some());
+    person.current_from.push((issuer.to_owned(), from));
 }
 
 pub(crate) fn set_owner(state: &mut impl StateWrite, tenant: &TenantId, subject: &str, owner: Option<String>) {

@@ -7,11 +7,19 @@ pub use assent_ledger::subject::escaped;
 
 use assent_ledger::subject::unescaped;
 
+use super::issuer::Issuer;
 use super::role::Role;
 
 /// Whether separation of duties applies to a role. Before kernel version 13 only these roles had their aliases recorded.
 pub const fn has_duties(role: Role) -> bool {
     matches!(role, Role::Approver | Role::TenantAdmin | Role::Reporter)
+}
+
+/// The kind of the issuer's subject claim, if it identifies one account. Users may be able to choose any other claim, or share its value.
+pub fn account_claim(issuer: &Issuer) -> Option<&'static str> {
+    let claim = issuer.subject_claim.as_str();
+    let name = if claim == issuer.trusted_email_claim { "email" } else { claim.strip_prefix('/').unwrap_or(claim) };
+    ["email", "sub", "oid"].into_iter().find(|known| *known == name)
 }
 
 /// The digest that stands for a name in permanent entries. It ignores letter case, `mailto:` and the `+tag` of an address, which reach the same mailbox.

@@ -1,6 +1,7 @@
 //! Kernel version 12: trusted issuers, exchanged credentials, verified claims in policy, and static credentials that expire.
 
 mod conditions;
+mod leavers;
 mod people;
 pub mod persons;
 

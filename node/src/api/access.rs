@@ -56,9 +56,9 @@ impl Api {
                 Err(ApiError::unauthenticated(&format!("the credential expired at {at}; get a new one")))
             }
             Some(Lapse::Disabled) => Err(ApiError::unauthenticated("the credential's principal is disabled")),
-            Some(Lapse::IssuerChanged) => {
-                Err(ApiError::unauthenticated("the credential's issuer was changed or removed; exchange a token again"))
-            }
+            Some(Lapse::IssuerChanged) => Err(ApiError::unauthenticated(
+                "the credential's issuer was changed or removed, or no longer gives this role; exchange a token again",
+            )),
         }
     }
 

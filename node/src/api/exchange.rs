@@ -21,7 +21,7 @@ use tonic::metadata::MetadataMap;
 use super::errors::{self, CallError};
 use super::route::Route;
 use super::{Api, convert, forward};
-use crate::api::issuers::{Exchange, Verified};
+use crate::api::issuers::{Exchange, MissingRoles, Verified};
 use crate::consensus::outcome::ApiError;
 use crate::support::random;
 
@@ -47,7 +47,7 @@ impl Api {
         }
     }
 
-    /// A refusal leaves no entry. Its caller is not authenticated, so at most one is logged per second.
+    /// A refusal is not recorded. Its caller is not authenticated, so at most one is logged per second.
     fn log_failure(&self, error: &ApiError) {
         static LOGGED: AtomicU64 = AtomicU64::new(0);
         let second = self.node.now().unix_seconds();
@@ -67,9 +67,22 @@ impl Api {
             token_hash: field::hash("token_hash", &request.token_hash)?,
         };
         let (trusted, options) = self.trusted_by(&exchange.tenant);
-        let times = self.node.clock().times();
-        let Verified { mut token, grants, roles, name, account } =
-            self.issuers.verify(&trusted, &options, exchange, times.external).await?;
+        let (tenant, mut missing) = (exchange.tenant.clone(), Vec::new());
+        let now = self.node.clock().times().external;
+        let response = match self.issuers.verify(&trusted, &options, exchange, now, &mut missing).await {
+            Ok(verified) => self.sign_in(request_id, verified).await,
+            Err(error) => Err(error),
+        };
+        // After the sign-in, because it outdates the token. After a crash in between, the client's retry records it.
+        for MissingRoles { issuer, subject, roles, token_issued } in missing {
+            self.record(IdentityCommand::EndRoles { tenant: tenant.clone(), issuer, subject, roles, token_issued })
+                .await?;
+        }
+        response
+    }
+
+    async fn sign_in(&self, request_id: RequestId, verified: Verified) -> Result<ExchangeTokenResponse, ApiError> {
+        let (Verified { mut token, grants, roles, name, account }, times) = (verified, self.node.clock().times());
         account.check(self.node.store().view().as_ref(), &token).map_err(|refusal| errors::refused(&refusal))?;
         // The kernel compares the expiry with ledger time.
         token.token_expires = Time(token.token_expires.0.saturating_add(times.lead_micros())).min(Time::MAX);
@@ -125,17 +138,23 @@ impl Api {
     }
 
     /// Records the provider's name for a person, unless it is known or an administrator has set another.
-    async fn record_name(&self, token: &VerifiedToken, name: String) -> Option<()> {
+    async fn record_name(&self, token: &VerifiedToken, name: String) -> Result<(), ApiError> {
         let (tenant, subject) = (token.tenant.clone(), token.subject.clone());
         if self.display_name(&tenant, &subject).is_some_and(|(seq, known)| known == name || !self.is_from_sign_in(seq))
         {
-            return None;
+            return Ok(());
         }
+        self.record(IdentityCommand::NamePerson { tenant, subject, name: name.into() }).await
+    }
+
+    /// Commits what a token has shown, unless the kernel would refuse it.
+    async fn record(&self, body: IdentityCommand) -> Result<(), ApiError> {
         let id = RequestId::new(self.node.stamp().time.0 / 1_000, random::bytes());
-        let command =
-            self.exchange_command(id, IdentityCommand::NamePerson { tenant, subject, name: name.into() }).ok()?;
-        decide(self.node.store().view().as_ref(), &command).ok()?;
-        self.submit(command).await.ok().map(drop)
+        let command = self.exchange_command(id, body).ok();
+        match command.filter(|command| decide(self.node.store().view().as_ref(), command).is_ok()) {
+            Some(command) => self.submit(command).await.map(drop),
+            None => Ok(()),
+        }
     }
 
     fn is_from_sign_in(&self, seq: Seq) -> bool {

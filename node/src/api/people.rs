@@ -70,8 +70,10 @@ fn info(state: &impl StateRead, tenant: &TenantId, subject: String) -> Option<Pe
     let owner = principal.as_ref().and_then(|known| known.owner.clone());
     // Names are indexed only from kernel version 13 on.
     let is_unknown = |owner: &String| knows_people(state) && !is_known_name(state, tenant, owner);
+    let credential_roles: Vec<String> = record.current_roles().map(|role| role.to_string()).collect();
     let (issuer, signed_in) = record.sign_in.unzip();
-    let policy_roles: BTreeSet<String> = record.policy_roles.into_iter().map(|(_, role)| role).collect();
+    let policy_roles = record.policy_roles.into_iter().filter(|_| !credential_roles.is_empty());
+    let policy_roles: BTreeSet<String> = policy_roles.map(|(_, role)| role).collect();
     Some(PersonInfo {
         subject,
         linked: record.linked,
@@ -83,7 +85,7 @@ fn info(state: &impl StateRead, tenant: &TenantId, subject: String) -> Option<Pe
         disabled_by: disabled_by.unwrap_or_default(),
         issuer: issuer.or_else(|| Some(holder?.person?.issuer)).unwrap_or_default(),
         last_sign_in: signed_in.map(|time| time.to_string()).unwrap_or_default(),
-        credential_roles: record.credential_roles.iter().map(Role::to_string).collect(),
+        credential_roles,
         policy_roles: policy_roles.into_iter().collect(),
     })
 }

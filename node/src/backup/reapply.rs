@@ -47,6 +47,7 @@ pub(super) fn subject_of(body: &EventBody) -> Option<String> {
         EventBody::PrincipalRegistered(it) => it.subject.clone(),
         EventBody::PrincipalDisabled(it) => it.subject.clone(),
         EventBody::PrincipalEnabled(it) => it.subject.clone(),
+        EventBody::RolesEnded(it) => it.subject.clone(),
         EventBody::OwnerSet(it) => it.subject.clone(),
         EventBody::PersonLinked(it) => format!("{} {}", it.subject, it.other),
         EventBody::PersonUnlinked(it) => it.subject.clone(),
@@ -173,6 +174,7 @@ fn command(entry: &LostEntry, restore: &Restore<'_>) -> Option<CommandBody> {
         EventBody::CredentialRevoked(_)
         | EventBody::CredentialExpirySet(_)
         | EventBody::IssuerRemoved(_)
+        | EventBody::RolesEnded(_)
         | EventBody::PrincipalRegistered(_)
         | EventBody::HoldPlaced(_)
         | EventBody::HoldReleased(_)

@@ -32,7 +32,12 @@ pub(crate) fn is_protective(body: &CommandBody) -> bool {
         ),
         CommandBody::Grant(command) => matches!(**command, GrantCommand::Revoke { .. }),
         CommandBody::Identity(command) => {
-            matches!(**command, IdentityCommand::RemoveIssuer { .. } | IdentityCommand::ExpireCredential { .. })
+            matches!(
+                **command,
+                IdentityCommand::RemoveIssuer { .. }
+                    | IdentityCommand::ExpireCredential { .. }
+                    | IdentityCommand::EndRoles { .. }
+            )
         }
         CommandBody::Signing(command) => match &**command {
             SigningCommand::ChangeSigners { change, .. } => matches!(change.change, Change::Revoke(_)),

@@ -123,6 +123,40 @@ async fn policy_roles_follow_the_groups_and_wider_terms_end_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_token_without_the_group_ends_credentials_and_votes_even_if_it_is_refused() {
+    let rig = Rig::with_staff("leaver-groups").await;
+    rig.set("staff", "", &format!("{STAFF} --role auditor:groups=audit --role agent:kind=job")).await;
+    rig.assent("principal register staff:id-ada").await;
+    rig.pay(1).await;
+    for (round, groups) in [&[][..], &["audit"]].into_iter().enumerate() {
+        // A role returns only with a token of a later second.
+        tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+        rig.sign_in("ada", account("ada", &["leads"])).await;
+        rig.approve("ada").await;
+        // Neither an agent's token nor that of another application has the groups.
+        rig.sign_in("job", with(account("ada", &[]), json!({"kind": "job"}))).await;
+        refused(&rig.sign_in_to(TENANT, "other", with(account("ada", &[]), json!({"azp": "wiki"}))).await, "no role");
+        assert_eq!(rig.approval().await.agreed, ["staff:id-ada"]);
+
+        for _ in 0..2 {
+            rig.sign_in_to(TENANT, "moved", account("ada", groups)).await;
+        }
+        assert_eq!(rig.entries("assent.person.roles-ended").await.len(), round + 1);
+        assert_eq!(rig.approval().await.agreed, [""; 0]);
+        refused(&rig.run_as("ada", "approval list").await, "no longer gives this role");
+    }
+    assert!(!rig.person("staff:id-ada").await.credential_roles.contains(&"approver".to_owned()));
+    let older = with(account("ada", &["leads"]), json!({"iat": now() - 60, "exp": now() + 3_600}));
+    refused(&rig.sign_in_to(TENANT, "ada", older).await, "newer token");
+    done(rig.run_as("moved", "approval list").await);
+
+    rig.set("staff", "", &format!("{STAFF} --require groups=staff")).await;
+    rig.sign_in("joe", account("joe", &["leads", "staff"])).await;
+    refused(&rig.sign_in_to(TENANT, "left", account("joe", &["leads"])).await, "groups");
+    refused(&rig.run_as("joe", "approval list").await, "no longer gives this role");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_provider_keeps_its_people_only_if_the_move_names_the_old_url() {
     let rig = Rig::with_staff("provider-move").await;
     rig.assent("issuer remove k8s").await;
@@ -206,6 +240,8 @@ async fn an_account_does_not_approve_its_own_call_under_another_prefix() {
     assert_eq!(rig.approval().await.agreed, ["staff:id-joe"]);
     let job = rig.person("job:id-ada").await;
     assert!(job.linked.is_empty() && job.name_seq == 0, "{job:?}");
+    rig.assent("principal disable staff:id-ada").await;
+    refused(&rig.run_as("job", r#"evaluate --environment bank --tool pay --inputs {"sum":1}"#).await, "disabled");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -33,7 +33,6 @@ async fn userinfo_supplies_only_what_the_token_lacks() {
     assert_eq!(rig.display_name("ada").await, "Ada King");
 
     for (claims, expected) in [
-        (json!({"groups": ["sales"]}), "its claim groups is \"sales\""),
         (json!({"email": "ada@x.example"}), "lacks=false"),
         (json!({"email": "ada@x.example", "email_verified": false}), "lacks=true"),
         (json!({"email": "boss@x.example"}), "lacks=true"),
@@ -48,6 +47,9 @@ async fn userinfo_supplies_only_what_the_token_lacks() {
     let unverified = base64(json!({"sub": "ada", "groups": "leads", "email": "boss@x.example"}).to_string());
     let got = rig.send(request(&rig, json!({"email_verified": true}), &unverified)).await.unwrap();
     assert!(got.lacks_verified_email);
+    // Last, because it ends the role.
+    let error = rig.send(request(&rig, json!({"groups": ["sales"]}), &access_token)).await.unwrap_err();
+    assert!(error.to_string().contains("its claim groups is \"sales\""), "{error}");
 
     assert_eq!(rig.provider.bearers("/keys"), ["for-the-keys"]);
     assert_eq!(rig.provider.bearers("/.well-known/openid-configuration"), ["for-the-keys", ""]);

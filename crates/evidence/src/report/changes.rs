@@ -119,6 +119,7 @@ fn people_change(record: &Record) -> Option<(&'static str, &'static [&'static st
     Some(match record.kind.as_str() {
         kind::PERSON_LINKED => ("Subjects linked", &["subject", "other"]),
         kind::PERSON_UNLINKED => ("Subject unlinked", &["subject"]),
+        kind::PERSON_ROLES_ENDED => ("Roles ended by the issuer", &["subject", "issuer", "roles"]),
         kind::PERSON_NAMED => ("Display name set", &["subject"]),
         kind::CREDENTIAL_EXCHANGED if !items(record.body.get("linked")).is_empty() => {
             ("Subjects linked by a sign-in", &["subject", "linked"])

@@ -81,6 +81,7 @@ pub fn sentence(record: &Record) -> Option<String> {
         }
         kind::PERSON_LINKED => format!("{} and {} were linked as one person.", field("subject"), field("other")),
         kind::PERSON_UNLINKED => format!("{} was unlinked from its person&#39;s other subjects.", field("subject")),
+        kind::PERSON_ROLES_ENDED => format!("{} lost a role at the issuer {}.", field("subject"), field("issuer")),
         kind::PERSON_NAMED => format!("A display name was recorded for {}.", field("subject")),
         kind::PRINCIPAL_OWNER_SET if record.text("owner").is_empty() => {
             format!("The owner of {} was removed.", field("subject"))

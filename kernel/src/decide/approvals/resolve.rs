@@ -6,7 +6,7 @@ use assent_ledger::ids::{TenantId, Time};
 use assent_ledger::subject::reviewer_role;
 
 use super::anew::{WaitedCall, active, decide_anew, name_call};
-use super::consent::{Consent, grant_deadline, is_enough, still_counts};
+use super::consent::{Consent, counting_votes, grant_deadline, is_enough, still_counts};
 use super::eligibility::{Ballot, Voter, is_automated, people};
 use super::policy_change::{Requirement, is_older, kept_modification, requirement};
 use super::signatures::{self, VoteProof};
@@ -45,8 +45,11 @@ impl AnsweredApproval<'_> {
         Ballot::of(ctx.state, self.tenant, &self.command.approval, &self.known)
     }
 
-    /// How many people have agreed, whether or not their votes still count.
-    fn votes(&self) -> usize {
+    /// How many people have agreed. Before kernel version 13, and once the approval has ended, void votes are included.
+    fn votes<S: StateRead>(&self, ctx: &Context<'_, S>) -> usize {
+        if Version::in_force(ctx.state).knows_people() && self.known.status == ApprovalStatus::Pending {
+            return people(&counting_votes(ctx.state, self.tenant, &self.command.approval, &self.known.votes));
+        }
         self.known.votes.iter().filter(|vote| !is_automated(&vote.roles)).count()
     }
 
@@ -83,11 +86,11 @@ pub(in crate::decide) fn resolve<S: StateRead>(
             // Somebody may have come too late: then the approval ends here, and not only with the next tick.
             let late = code == ReasonCode::ApprovalExpired && answer.known.status == ApprovalStatus::Pending;
             let status = if late { ApprovalStatus::Expired } else { answer.known.status };
-            let votes = answer.votes();
+            let votes = answer.votes(ctx);
             return Ok(vec![heard(ctx, &answer, Heard { code, counted: false, status, roles: Vec::new(), votes })]);
         }
     };
-    let plain = |code, status| Heard { code, counted: true, status, roles: Vec::new(), votes: answer.votes() };
+    let plain = |code, status| Heard { code, counted: true, status, roles: Vec::new(), votes: answer.votes(ctx) };
     if let Some(why) = void(ctx, &answer).filter(|_| answer.known.status == ApprovalStatus::Pending) {
         let heard_now = Heard { counted: false, ..plain(ReasonCode::ApprovalVoid, ApprovalStatus::Void) };
         return Ok(vec![heard(ctx, &answer, heard_now), voided(ctx, &answer, why)]);
@@ -196,7 +199,7 @@ fn agreed<S: StateRead>(
 ) -> Result<Vec<Event>, Refusal> {
     let call = ctx.state.get(&StateKey::PendingCall(answer.tenant.clone(), answer.command.approval.clone()));
     let Some(Record::PendingCall(call)) = call.as_deref() else { return Err(Refusal::ApprovalUnknown) };
-    let votes = answer.votes();
+    let votes = answer.votes(ctx);
     let refuse = |code| Heard { code, counted: false, status: ApprovalStatus::Pending, roles: Vec::new(), votes };
     if is_superseded(ctx, answer, call)
         && let Some(events) = under_another_policy(ctx, answer, call)?
@@ -345,7 +348,7 @@ fn under_another_policy<S: StateRead>(
     answer: &AnsweredApproval<'_>,
     call: &PendingCall,
 ) -> Result<Option<Vec<Event>>, Refusal> {
-    let (code, status, votes) = (ReasonCode::ApprovalVoid, ApprovalStatus::Void, answer.votes());
+    let (code, status, votes) = (ReasonCode::ApprovalVoid, ApprovalStatus::Void, answer.votes(ctx));
     let first = heard(ctx, answer, Heard { code, counted: false, status, roles: Vec::new(), votes });
     let mut events = vec![first, voided(ctx, answer, VoidReason::Policy)];
     let modified = kept_modification(ctx.state, answer.tenant, (&answer.command.approval, &answer.known), call);

@@ -6,6 +6,7 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId, Time};
 
 use super::credential::CredentialRecord;
+use super::person::PersonRecord;
 use crate::codec::{List, Map, Plain, Text, record};
 use crate::decide::people::{is_disabled, is_disabled_person};
 use crate::limits::{EARLIER_TERMS_MAX, ISSUERS_MAX, PERSON_ALIASES_MAX, TEXT_BYTES_MAX, WITHDRAWN_ROLES_MAX};
@@ -90,7 +91,7 @@ record! {
 pub enum Lapse {
     /// It expired at this time.
     Expired(Time),
-    /// Its issuer was replaced or removed.
+    /// Its issuer was replaced or removed, or no longer gives the subject its role.
     IssuerChanged,
     /// Its person is disabled. Before kernel version 13 this ends only exchanged credentials.
     Disabled,
@@ -159,8 +160,10 @@ pub(crate) fn withdrawn_policy_role(role: &str) -> String {
 }
 
 impl StandingTerms {
-    pub(crate) fn keeps(&self, role: Role) -> bool {
+    /// Whether neither a change of the terms nor a later token has taken a subject's role away.
+    pub(crate) fn keeps(&self, state: &impl StateRead, tenant: &TenantId, subject: &str, role: Role) -> bool {
         !self.withdrawn.iter().any(|name| name == role.name())
+            && (role == Role::Agent || !PersonRecord::of(state, tenant, subject).has_lost(&self.issuer, role))
     }
 
     pub(crate) fn keeps_policy_role(&self, role: &str) -> bool {
@@ -216,8 +219,9 @@ impl Lapse {
             Some(Record::CredentialTerms(terms)) => terms.issuer_entry,
             _ => None,
         };
-        let stands =
-            |entry| IssuerOptionsRecord::standing(state, &known.tenant, entry).is_some_and(|it| it.keeps(known.role));
+        let (tenant, subject) = (&known.tenant, known.subject.as_deref().unwrap_or_default());
+        let keeps = |terms: StandingTerms| terms.keeps(state, tenant, subject, known.role);
+        let stands = |entry| IssuerOptionsRecord::standing(state, tenant, entry).is_some_and(keeps);
         if !issuer_entry.is_none_or(stands) {
             return Some(Lapse::IssuerChanged);
         }

@@ -6,7 +6,7 @@ use assent_ledger::ids::{Seq, TenantId, Time};
 use crate::codec::{List, Pair, Plain, Text, record};
 use crate::limits::{
     FORMER_ALIASES_MAX, FORMER_TIES_MAX, ISSUER_ITEMS_MAX, ISSUERS_MAX, NAME_BYTES_MAX, NAME_SUBJECTS_MAX,
-    PERSON_SUBJECTS_MAX, SUBJECT_BYTES_MAX,
+    PERSON_SUBJECTS_MAX, SUBJECT_BYTES_MAX, TOKEN_LINKS_MAX,
 };
 use crate::state::{Record, StateKey, StateRead};
 use crate::terms::role::Role;
@@ -28,8 +28,12 @@ record! {
         pub credential_roles: Vec<Role> as List<Plain, { Role::ALL.len() }>,
         /// Issuers, and the policy roles that each gave at the subject's latest sign-in there.
         pub policy_roles: Vec<(String, String)> as List<Pair<Text<NAME_BYTES_MAX>, Text<NAME_BYTES_MAX>>, { ISSUERS_MAX * ISSUER_ITEMS_MAX }>,
-        /// The latest expiry of a token that took a policy role away. A token that expires earlier is older, and adds no role.
-        pub(crate) narrowed_until: Time,
+        /// Issuers, and the credential roles that they have stopped giving.
+        pub(crate) lost_roles: Vec<(String, Role)> as List<Pair<Text<NAME_BYTES_MAX>, Plain>, { ISSUERS_MAX * Role::ALL.len() }>,
+        /// Issuers, each with the time from which its tokens can add a role.
+        pub(crate) current_from: Vec<(String, Time)> as List<Pair<Text<NAME_BYTES_MAX>, Plain>, ISSUERS_MAX>,
+        /// Digests of the verified claims of its latest sign-in as an agent. They lead to the people whose account it uses.
+        pub(crate) accounts: Vec<Hash> as List<Plain, TOKEN_LINKS_MAX>,
     }
 
     /// The subjects that go by a name or a claim.
@@ -75,6 +79,26 @@ impl PersonRecord {
             Some(Record::Person(known)) => known.clone(),
             _ => PersonRecord::default(),
         }
+    }
+
+    /// Whether a token was issued before the subject's latest one, or together with one that took a role away.
+    pub(crate) fn is_outdated(&self, issuer: &str, issued: Time) -> bool {
+        self.current_from.iter().any(|(known, from)| known == issuer && issued < *from)
+    }
+
+    /// Whether the subject has shown a token that was issued later.
+    pub(crate) fn has_newer(&self, issuer: &str, issued: Time) -> bool {
+        self.is_outdated(issuer, Time(issued.0.saturating_add(1)))
+    }
+
+    pub(crate) fn has_lost(&self, issuer: &str, role: Role) -> bool {
+        self.lost_roles.iter().any(|(known, lost)| known == issuer && *lost == role)
+    }
+
+    /// The roles with which it has signed in, without those that its latest issuer has stopped giving.
+    pub fn current_roles(&self) -> impl Iterator<Item = Role> {
+        let is_lost = move |role: Role| self.sign_in.as_ref().is_some_and(|(issuer, _)| self.has_lost(issuer, role));
+        self.credential_roles.iter().copied().filter(move |role| !is_lost(*role))
     }
 }
 

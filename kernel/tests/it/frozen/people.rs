@@ -1,9 +1,10 @@
 //! Examples of the commands, events and records of people. Their fields are private, so a short history makes the records.
 
-use assent_kernel::command::{CommandBody, IdentityCommand, TokenGrants};
+use assent_kernel::command::{CommandBody, IdentityCommand, Role, TokenGrants};
 use assent_kernel::event::{EventBody, IssuerSet};
 use assent_kernel::state::{Record, StateKey};
 use assent_kernel::terms::issuer::{IssuerOptions, PolicyRoleMapping};
+use assent_ledger::ids::Time;
 use assent_ledger::json::parse;
 
 use super::identity::{exchanged, issuer, token};
@@ -20,7 +21,9 @@ fn options() -> IssuerOptions {
 }
 
 fn grants() -> TokenGrants {
-    TokenGrants::new(vec![hash(21)], vec!["treasury".into()])
+    let mut grants = TokenGrants::new(vec![hash(21)], vec!["treasury".into()]);
+    grants.token_issued = Some(Time(22));
+    grants
 }
 
 pub fn commands() -> Vec<CommandBody> {
@@ -33,6 +36,13 @@ pub fn commands() -> Vec<CommandBody> {
         IdentityCommand::Unlink { tenant: tenant(), subject: subject() },
         IdentityCommand::NamePerson { tenant: tenant(), subject: subject(), name: b"name".to_vec() },
         IdentityCommand::SetOwner { tenant: tenant(), subject: subject(), owner: some("owner") },
+        IdentityCommand::EndRoles {
+            tenant: tenant(),
+            issuer: "issuer".into(),
+            subject: subject(),
+            roles: vec![Role::Approver],
+            token_issued: token().token_expires,
+        },
     ];
     commands.map(CommandBody::from).to_vec()
 }
@@ -43,6 +53,10 @@ pub fn events() -> Vec<EventBody> {
         ("assent.person.unlinked", r#"{"subject":"subject"}"#),
         ("assent.person.named", r#"{"subject":"subject"}"#),
         ("assent.principal.owner-set", r#"{"owner":"owner","subject":"subject"}"#),
+        (
+            "assent.person.roles-ended",
+            r#"{"issuer":"issuer","roles":["approver"],"subject":"subject","token_issued":"1970-01-01T00:00:00.000014Z"}"#,
+        ),
     ];
     let read =
         |(kind, body): (&str, &str)| EventBody::from_value(kind, &parse(body.as_bytes()).unwrap()).unwrap().unwrap();

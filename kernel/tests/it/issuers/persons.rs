@@ -35,13 +35,19 @@ pub fn trust(of: &str, issuer: Issuer, change: impl FnOnce(&mut IssuerOptions)) 
     IdentityCommand::SetIssuerWithOptions { tenant: tenant(of), issuer: Box::new(issuer), options }.into()
 }
 
+/// An `iat` that is later after each entry.
+pub(super) fn issued(world: &World) -> Time {
+    Time(world.leaves.len() as u64 * SECOND)
+}
+
 /// The sign-in of `ISSUER:NAME`, and the caller that it makes.
 pub fn signing_in(
     world: &World,
     (of, subject, role): (&str, &str, Role),
     address: Option<&str>,
-    grants: TokenGrants,
+    mut grants: TokenGrants,
 ) -> (CommandBody, Caller) {
+    grants.token_issued.get_or_insert_with(|| issued(world));
     let (issuer, name) = subject.split_once(':').unwrap();
     let aliases = address.into_iter().chain([name]).map(|name| alias(&tenant(of), &escaped(name))).collect();
     let token = verified(world, (of, issuer), &[]);
@@ -51,17 +57,23 @@ pub fn signing_in(
     (IdentityCommand::SignIn { token, grants }.into(), caller)
 }
 
-fn sign_in_as(world: &mut World, subject: &str, role: Role, address: Option<&str>, grants: TokenGrants) -> Caller {
+pub(super) fn sign_in_as(
+    world: &mut World,
+    subject: &str,
+    role: Role,
+    address: Option<&str>,
+    grants: TokenGrants,
+) -> Caller {
     let (command, caller) = signing_in(world, ("acme", subject, role), address, grants);
     world.must(node(), command);
     caller
 }
 
-fn sign_in(world: &mut World, subject: &str, address: Option<&str>) -> Caller {
+pub(super) fn sign_in(world: &mut World, subject: &str, address: Option<&str>) -> Caller {
     sign_in_as(world, subject, Role::Approver, address, TokenGrants::default())
 }
 
-fn treasurer(world: &mut World, subject: &str) -> Caller {
+pub(super) fn treasurer(world: &mut World, subject: &str) -> Caller {
     sign_in_as(world, subject, Role::Approver, None, TokenGrants::new(Vec::new(), vec!["treasury".into()]))
 }
 
@@ -71,7 +83,7 @@ fn holder(world: &mut World, of: &str, subject: &str, role: Role) -> Caller {
     caller
 }
 
-fn staffed(approval: &str, principals: &str) -> World {
+pub(super) fn staffed(approval: &str, principals: &str) -> World {
     let mut world = world_at(13, &policy(approval, principals));
     world.must(admin("acme"), trust("acme", provider("staff"), |_| {}));
     world
@@ -81,12 +93,19 @@ fn pay(world: &mut World, amount: u32) -> crate::approvals::Seen {
     seen(world.send(me(), evaluate(call("pay", &format!(r#"{{"amount":{amount}}}"#)))))
 }
 
-fn ask(world: &mut World, amount: u32) -> String {
+pub(super) fn ask(world: &mut World, amount: u32) -> String {
     pay(world, amount).terms.approval.unwrap()
 }
 
-fn vote(world: &mut World, caller: &Caller, approval: &str) -> ReasonCode {
+pub(super) fn vote(world: &mut World, caller: &Caller, approval: &str) -> ReasonCode {
     heard(world, caller.clone(), yes(approval)).1
+}
+
+/// What a node proposes for a token of `ISSUER:NAME` that is in none of the issuer's groups.
+pub fn leave_groups(world: &World, of: &str, subject: &str) -> CommandBody {
+    let issuer = subject.split_once(':').unwrap().0.to_owned();
+    let (token_issued, roles) = (issued(world), vec![Role::Approver, Role::Auditor]);
+    IdentityCommand::EndRoles { tenant: tenant(of), issuer, subject: subject.into(), roles, token_issued }.into()
 }
 
 pub fn link(of: &str, subject: &str, other: &str) -> CommandBody {
@@ -114,12 +133,12 @@ fn name(of: &str, subject: &str, name: &str) -> CommandBody {
     IdentityCommand::NamePerson { tenant: tenant(of), subject: subject.into(), name: name.into() }.into()
 }
 
-fn disable(world: &mut World, of: &str, subject: &str) {
+pub(super) fn disable(world: &mut World, of: &str, subject: &str) {
     world.send(operator(), register(of, subject));
     world.must(operator(), switch(of, subject, true));
 }
 
-fn is_valid(world: &World, caller: &Caller) -> bool {
+pub(super) fn is_valid(world: &World, caller: &Caller) -> bool {
     let found = world.state.get(&StateKey::CredentialName(caller.tenant.clone(), caller.credential.clone())).unwrap();
     let assent_kernel::state::Record::CredentialName(name) = &*found else { panic!() };
     assent_kernel::state::keys::Lapse::of(&world.state, &caller.tenant, name.token_hash, || Time(world.clock)).is_none()
@@ -148,6 +167,9 @@ pub fn with_every_command(mut world: World) -> World {
     }
     let (command, _) = signing_in(&world, (of, "staff:ada", Role::Approver), None, grants("board"));
     assert_eq!(world.refused(node(), command).name(), "TOKEN_REFUSED");
+    let left = leave_groups(&world, of, "staff:ada-2");
+    world.must(node(), left.clone());
+    assert_eq!(world.refused(node(), left), Refusal::Unchanged);
     world.must(operator(), name(of, "staff:ada", "Ada Lovelace"));
     assert_eq!(world.refused(operator(), name(of, "staff:ada", "two\nlines")).name(), "MALFORMED");
     disable(&mut world, of, "staff:ada");
@@ -442,37 +464,5 @@ fn a_subject_pattern_can_have_stars_inside() {
     }
     let other = Issuer { name: "other".into(), url: "https://other.example".into(), ..ci("repo:*/a:ref:*") };
     assert_eq!(world.refused(admin("acme"), set("acme", other)).name(), "MALFORMED", "both can match one subject");
-    replays(&world);
-}
-
-#[test]
-fn the_switch_ends_an_auditors_credential_under_another_prefix() {
-    let mut world = staffed("required: 1", "");
-    let audit = Issuer { url: provider("staff").url, ..provider("audit") };
-    world.must(admin("acme"), trust("acme", audit, |_| {}));
-    let account = || TokenGrants::new(vec![claim_link(&tenant("acme"), "url", "sub", "ada")], Vec::new());
-    let auditor = sign_in_as(&mut world, "audit:ada", Role::Auditor, None, account());
-    sign_in_as(&mut world, "staff:ada", Role::Approver, None, account());
-    assert!(is_valid(&world, &auditor));
-    disable(&mut world, "acme", "staff:ada");
-    assert!(!is_valid(&world, &auditor));
-}
-
-#[test]
-fn neither_an_older_token_nor_a_returning_role_restores_a_vote() {
-    let mut world = staffed("role: treasury, required: 2", "");
-    let approval = ask(&mut world, 1);
-    let grants = TokenGrants::new(Vec::new(), vec!["treasury".into()]);
-    let (older, stale) = signing_in(&world, ("acme", "staff:gil", Role::Approver), None, grants);
-    world.clock += SECOND;
-    let bob = treasurer(&mut world, "staff:bob");
-    let gil = treasurer(&mut world, "staff:gil");
-    assert_eq!(vote(&mut world, &gil, &approval), ApprovalRequired);
-    sign_in(&mut world, "staff:gil", None);
-    world.must(node(), older);
-    assert_eq!(vote(&mut world, &stale, &approval), ApproverNotPermitted);
-    assert_eq!(vote(&mut world, &bob, &approval), ApprovalRequired);
-    let gil = treasurer(&mut world, "staff:gil");
-    assert_eq!(vote(&mut world, &gil, &approval), Approved, "the first vote is gone, so this is no second one");
     replays(&world);
 }

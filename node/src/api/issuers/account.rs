@@ -7,11 +7,11 @@ use assent_kernel::rules::knows_people;
 use assent_kernel::state::StateRead;
 use assent_kernel::state::keys::{HolderRecord, IssuersRecord, PersonRecord};
 use assent_kernel::terms::issuer::matches_pattern;
-use assent_kernel::terms::person::escaped;
+use assent_kernel::terms::person::{account_claim, escaped};
 
 use super::errors::TokenError;
 use super::jwt::Jwt;
-use super::person::{account_claim, is_unverified, subject};
+use super::person::{is_unverified, subject};
 
 /// What the issuers of one provider call the bearer of a token.
 pub struct Account {
@@ -36,6 +36,11 @@ impl Account {
         Account { subjects, is_subject: account_claim(accepted).is_some() }
     }
 
+    /// Whether people can sign in with the accounts of this provider.
+    pub(super) const fn may_be_personal(&self) -> bool {
+        !self.subjects.is_empty()
+    }
+
     /// Refuses a chosen name that spells another account's subject, and an account that is disabled under another subject.
     pub fn check(&self, state: &impl StateRead, token: &VerifiedToken) -> Result<(), Refusal> {
         let VerifiedToken { tenant, subject, .. } = token;
@@ -49,11 +54,14 @@ impl Account {
         if is_taken && !self.is_subject {
             return Err(Refusal::TokenRefused { reason: TokenError::SubjectTaken.to_string() });
         }
-        // The tokens of an agent that many users share name whoever it acts for.
+        // The tokens of an agent that many users share name the user that it acts for.
         let is_stoppable = knows_people(state) && (self.is_subject || token.role != Role::Agent);
-        let is_disabled = self.subjects.iter().filter_map(|(_, other)| other.as_ref()).any(|(other, matches)| {
-            *matches
-                && !PersonRecord::of(state, tenant, other).is_separate
+        let is_disabled = self.subjects.iter().any(|(issuer, other)| {
+            let Some((other, matches)) = other else { return false };
+            let known = PersonRecord::of(state, tenant, other);
+            // Removing a leaver from the issuer's patterns must not lift the switch.
+            (*matches || known.sign_in.is_some_and(|(latest, _)| latest == *issuer))
+                && !known.is_separate
                 && Person::of(state, tenant, other).disabled_by(state, tenant).is_some()
         });
         if is_stoppable && is_disabled && !PersonRecord::of(state, tenant, subject).is_separate {

@@ -62,13 +62,21 @@ pub fn trust_domain<'a>(jwt: &'a Jwt<'_>) -> Option<&'a str> {
     subject.get(..SPIFFE.len() + subject.strip_prefix(SPIFFE)?.find('/')?)
 }
 
+fn time(seconds: f64) -> Time {
+    Time((seconds * 1e6) as u64).min(Time::MAX)
+}
+
+/// The token's `iat`.
+pub fn issued(jwt: &Jwt<'_>) -> Option<Time> {
+    jwt.claims.get("iat")?.as_f64().map(time)
+}
+
 /// The token's expiry, if the token is valid now.
 pub fn expiry(jwt: &Jwt<'_>, now: Time) -> Result<Time, TokenError> {
     let seconds = |claim: &'static str| {
         let number = |value: &Value| value.as_f64().ok_or(TokenError::NotANumber(claim));
         jwt.claims.get(claim).map(number).transpose()
     };
-    let time = |seconds: f64| Time((seconds * 1e6) as u64).min(Time::MAX);
     let expires = time(seconds("exp")?.ok_or(TokenError::NoExpiry)?);
     if expires <= now {
         return Err(TokenError::Expired(expires));
@@ -90,7 +98,7 @@ fn maps(jwt: &Jwt<'_>, issuer: &Issuer, claim: &str, pattern: &str) -> bool {
     claim.is_empty() || (!person::is_unverified(jwt, issuer, claim) && has(jwt, claim, pattern))
 }
 
-/// Checks audience, subject and required claims. An error does not reveal the patterns.
+/// Checks audience and subject. An error does not reveal the patterns.
 pub fn identify(jwt: &Jwt<'_>, issuer: &Issuer, options: &IssuerOptions) -> Result<Identity, TokenError> {
     let claim = Some(options.audience_claim.as_str()).filter(|claim| !claim.is_empty()).unwrap_or("aud");
     if !values(jwt, claim).contains(&issuer.audience) {
@@ -101,17 +109,18 @@ pub fn identify(jwt: &Jwt<'_>, issuer: &Issuer, options: &IssuerOptions) -> Resu
     if !issuer.subjects.iter().any(|pattern| matches_pattern(pattern, &subject)) {
         return Err(TokenError::Subject(beginning(&subject, CLAIM_BYTES_MAX).into_owned()));
     }
-    let required: BTreeSet<&String> = issuer.required_claims.iter().map(|(claim, _)| claim).collect();
-    for claim in required {
-        if !issuer.required_claims.iter().any(|(other, pattern)| other == claim && has(jwt, claim, pattern)) {
-            return Err(TokenError::RequiredClaim(claim.clone()));
-        }
-    }
     // Nothing is cut to fit: the kernel refuses too many values, because a dropped one could evade a deny rule.
     let recorded = issuer.recorded_claims.iter();
     let claims =
         recorded.flat_map(|(name, claim)| values(jwt, claim).into_iter().map(move |value| (name.clone(), value)));
     Ok(Identity { subject: format!("{}{}", issuer.subject_prefix, escaped(&subject)), claims: claims.collect() })
+}
+
+/// The required claims that match none of their patterns.
+pub fn unmet<'a>(jwt: &Jwt<'_>, issuer: &'a Issuer) -> BTreeSet<&'a str> {
+    let required = || issuer.required_claims.iter();
+    let is_met = |claim: &str| required().any(|(other, pattern)| other == claim && has(jwt, claim, pattern));
+    required().map(|(claim, _)| claim.as_str()).filter(|claim| !is_met(claim)).collect()
 }
 
 /// The requested role, or else the first that the issuer gives the token.
@@ -130,7 +139,8 @@ pub fn role(jwt: &Jwt<'_>, issuer: &Issuer, requested: Option<Role>) -> Result<R
 fn mapped_claims(jwt: &Jwt<'_>, issuer: &Issuer) -> String {
     let claims: BTreeSet<_> = issuer.roles.iter().map(|it| it.claim.as_str()).filter(|it| !it.is_empty()).collect();
     let describe = |claim| match values(jwt, claim).join(", ").as_str() {
-        "" => format!("; it has no claim {claim}"),
+        "" if find(jwt, claim).is_none_or(Value::is_null) => format!("; it has no claim {claim}"),
+        "" => format!("; its claim {claim} is empty or holds objects, and must be a string or a list of strings"),
         all => format!("; its claim {claim} is {:?}", beginning(all, CLAIM_BYTES_MAX)),
     };
     claims.into_iter().take(3).map(describe).collect()
@@ -145,6 +155,19 @@ pub fn roles(jwt: &Jwt<'_>, issuer: &Issuer) -> Vec<Role> {
         }
     }
     roles
+}
+
+/// The roles of people that an issuer has and does not give a token with these `unmet` claims.
+pub fn missing_roles(jwt: &Jwt<'_>, issuer: &Issuer, unmet: &BTreeSet<&str>) -> Vec<Role> {
+    // Neither a token for another application nor one whose groups were left out says anything about them.
+    let is_foreign =
+        unmet.contains("azp") || unmet.contains("/azp") || person::check_party(jwt, issuer, Role::Approver).is_err();
+    if is_foreign || find(jwt, "_claim_names").is_some() {
+        return Vec::new();
+    }
+    let given = if unmet.is_empty() { roles(jwt, issuer) } else { Vec::new() };
+    let is_mapped = |role: &Role| *role != Role::Agent && issuer.roles.iter().any(|mapping| mapping.role == *role);
+    Role::ALL.into_iter().filter(|role| is_mapped(role) && !given.contains(role)).collect()
 }
 
 /// The roles in policies that an issuer gives a token.

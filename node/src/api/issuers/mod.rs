@@ -64,6 +64,18 @@ pub struct Verified {
     pub account: Account,
 }
 
+/// Roles that an issuer does not give a valid token. Its bearer may have had them.
+pub struct MissingRoles {
+    /// The issuer's name.
+    pub issuer: String,
+    /// The subject at that issuer.
+    pub subject: String,
+    /// The roles.
+    pub roles: Vec<Role>,
+    /// The token's `iat`, or its `exp` if it has none.
+    pub token_issued: Time,
+}
+
 fn refused(reason: impl Display) -> ApiError {
     ApiError::from(&Refusal::TokenRefused { reason: reason.to_string() })
 }
@@ -85,13 +97,14 @@ impl Issuers {
     }
 
     /// Verifies a token against a tenant's issuers, whose `options` are in the same order.
-    /// Of several issuers with the token's URL, the first by name that accepts it applies.
+    /// Of several issuers with the token's URL, the first by name that accepts it applies. `missing` is filled even if none does.
     pub async fn verify(
         &self,
         trusted: &IssuersRecord,
         options: &[IssuerOptions],
         exchange: Exchange<'_>,
         now: Time,
+        missing: &mut Vec<MissingRoles>,
     ) -> Result<Verified, ApiError> {
         let mut jwt = Jwt::parse(exchange.token).map_err(refused)?;
         let svid = Svid::proven_by(&jwt, &exchange, now).map_err(refused)?;
@@ -122,18 +135,27 @@ impl Issuers {
             .map_or_else(|| keys.verify(&jwt), |svid| keys.authorities.verify(&svid.chain, now))
             .map_err(refused)?;
         let token_expires = claims::expiry(&jwt, now).map_err(refused)?;
-        let mut causes = Vec::new();
+        let (mut accepted, mut causes) = (None::<Verified>, Vec::new());
         for (known, options) in trusted.issuers.iter().zip(options).filter(|(known, _)| known.issuer.url == url) {
-            match accept(source, jwt.clone(), trusted, (known, options), &exchange, token_expires).await {
-                Ok(verified) => return Ok(verified),
+            // The remaining issuers are asked only for missing roles, which is not worth a request.
+            if accepted.is_some() && options.userinfo {
+                continue;
+            }
+            match accept(source, jwt.clone(), trusted, (known, options), &exchange, token_expires, missing).await {
+                Ok(verified) => accepted = accepted.or(Some(verified)),
                 // An outage must not pass the token on to an issuer with other terms.
                 Err(TokenError::UserInfo(cause)) if cause.is_outage() => {
+                    missing.clear();
                     return Err(with_message(ApiError::issuer_unavailable(""), cause.to_string()));
                 }
                 Err(cause) => causes.push(format!("issuer {}: {cause}", known.issuer.name)),
             }
         }
-        Err(refused(causes.join("; ")))
+        // An agent's token often lacks the groups of the person whose account it uses.
+        if accepted.as_ref().map(|verified| verified.token.role).or(exchange.role) == Some(Role::Agent) {
+            missing.clear();
+        }
+        accepted.ok_or_else(|| refused(causes.join("; ")))
     }
 }
 
@@ -145,19 +167,31 @@ async fn accept(
     (known, options): (&TrustedIssuer, &IssuerOptions),
     exchange: &Exchange<'_>,
     token_expires: Time,
+    missing: &mut Vec<MissingRoles>,
 ) -> Result<Verified, TokenError> {
     let (issuer, tenant) = (&known.issuer, &exchange.tenant);
     let claims::Identity { subject, claims } = claims::identify(&jwt, issuer, options)?;
-    if options.userinfo {
+    let unmet = claims::unmet(&jwt, issuer);
+    if options.userinfo && unmet.is_empty() {
         let info = userinfo::fetch(source, &jwt, exchange.access_token).await?;
         userinfo::complete(&mut jwt, &info, issuer, options);
     }
+    let (roles, token_issued) =
+        (claims::missing_roles(&jwt, issuer, &unmet), claims::issued(&jwt).unwrap_or(token_expires));
+    if !roles.is_empty() {
+        missing.push(MissingRoles { issuer: issuer.name.clone(), subject: subject.clone(), roles, token_issued });
+    }
+    if let Some(claim) = unmet.first() {
+        return Err(TokenError::RequiredClaim((*claim).to_owned()));
+    }
     let role = claims::role(&jwt, issuer, exchange.role)?;
     let (aliases, email_verified) = person::aliases(&jwt, issuer, tenant);
-    let (links, name) = match role {
-        Role::Agent => (Vec::new(), None),
-        _ => (person::links(&jwt, issuer, options, tenant), claims::text(&jwt, "name")),
-    };
+    let account = Account::of(&jwt, issuer, trusted);
+    let has_links = role != Role::Agent || account.may_be_personal();
+    let links = if has_links { person::links(&jwt, issuer, options, tenant) } else { Vec::new() };
+    let mut grants = TokenGrants::new(links, claims::policy_roles(&jwt, issuer, options));
+    grants.token_issued = (role != Role::Agent).then_some(token_issued);
+    let name = claims::text(&jwt, "name").filter(|_| role != Role::Agent);
     Ok(Verified {
         token: VerifiedToken {
             tenant: tenant.clone(),
@@ -171,9 +205,9 @@ async fn accept(
             aliases,
             email_verified,
         },
-        grants: TokenGrants::new(links, claims::policy_roles(&jwt, issuer, options)),
+        grants,
         roles: claims::roles(&jwt, issuer),
         name: name.map(|name| name.trim().to_owned()),
-        account: Account::of(&jwt, issuer, trusted),
+        account,
     })
 }

@@ -2,7 +2,7 @@
 
 use assent_kernel::command::{Issuer, Role};
 use assent_kernel::terms::issuer::IssuerOptions;
-use assent_kernel::terms::person::{alias, claim_link, escaped};
+use assent_kernel::terms::person::{account_claim, alias, claim_link, escaped};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 
@@ -17,25 +17,14 @@ fn is_email(claim: &str) -> bool {
     matches!(claim, "email" | "/email")
 }
 
-/// Whether a claim holds an e-mail address, whose letter case has no meaning.
-fn is_address(issuer: &Issuer, claim: &str) -> bool {
-    is_email(claim) || claim == issuer.trusted_email_claim
-}
-
-/// The kind of the issuer's subject claim, if it identifies one account. Users may be able to choose any other claim, or share its value.
-pub fn account_claim(issuer: &Issuer) -> Option<&'static str> {
-    match issuer.subject_claim.as_str() {
-        claim if is_address(issuer, claim) => Some("email"),
-        "sub" | "/sub" => Some("sub"),
-        "oid" | "/oid" => Some("oid"),
-        _ => None,
-    }
+fn is_address(text: &str) -> bool {
+    text.rsplit_once('@').is_some_and(|(user, domain)| !user.is_empty() && !domain.is_empty())
 }
 
 /// The value of the issuer's subject claim, in lower case if it is an address.
 pub fn subject(jwt: &Jwt<'_>, issuer: &Issuer) -> Option<String> {
     let subject = text(jwt, &issuer.subject_claim).filter(|subject| !subject.is_empty())?;
-    Some(if is_address(issuer, &issuer.subject_claim) { subject.to_ascii_lowercase() } else { subject.to_owned() })
+    Some(if account_claim(issuer) == Some("email") { subject.to_ascii_lowercase() } else { subject.to_owned() })
 }
 
 /// Whether a claim is an `email` that is not verified. Some providers send `email_verified` as a string.
@@ -68,7 +57,7 @@ pub fn check_party(jwt: &Jwt<'_>, issuer: &Issuer, role: Role) -> Result<(), Tok
 fn verified_addresses<'a>(jwt: &'a Jwt<'_>, issuer: &'a Issuer) -> impl Iterator<Item = &'a str> {
     let claims = ["email", issuer.trusted_email_claim.as_str()].into_iter();
     let verified = claims.filter(move |claim| !claim.is_empty() && !is_unverified(jwt, issuer, claim));
-    verified.filter_map(move |claim| text(jwt, claim)).filter(|address| address.contains('@'))
+    verified.filter_map(move |claim| text(jwt, claim)).filter(|address| is_address(address))
 }
 
 /// The digests of the bearer's names, and whether one is of a verified address.
@@ -86,7 +75,7 @@ pub fn aliases(jwt: &Jwt<'_>, issuer: &Issuer, tenant: &TenantId) -> (Vec<Hash>,
 pub fn links(jwt: &Jwt<'_>, issuer: &Issuer, options: &IssuerOptions, tenant: &TenantId) -> Vec<Hash> {
     // Not even a verified address links another kind of subject: the next holder of its name would inherit the link.
     let account = account_claim(issuer).zip(subject(jwt, issuer));
-    let Some((claim, value)) = account.filter(|(claim, value)| *claim != "email" || value.contains('@')) else {
+    let Some((claim, value)) = account.filter(|(claim, value)| *claim != "email" || is_address(value)) else {
         return Vec::new();
     };
     let mut links = vec![claim_link(tenant, &issuer.url, claim, &value)];

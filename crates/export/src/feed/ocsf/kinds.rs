@@ -92,6 +92,7 @@ const KINDS: &[(&str, Activity, Severity, &str, Resource)] = &[
     (kind::PRINCIPAL_ENABLED, UPDATE, Low, "Principal enabled", ("principal", "/subject")),
     (kind::PRINCIPAL_OWNER_SET, UPDATE, Medium, "Owner changed", ("principal", "/subject")),
     (kind::PERSON_LINKED, UPDATE, Medium, "Subjects linked as one person", ("principal", "/subject")),
+    (kind::PERSON_ROLES_ENDED, UPDATE, Low, "Roles ended by the issuer", ("principal", "/subject")),
     (kind::PERSON_UNLINKED, UPDATE, Medium, "Subject unlinked from its person", ("principal", "/subject")),
     (kind::PERSON_NAMED, UPDATE, Informational, "Display name set", ("principal", "/subject")),
     (kind::CREDENTIAL_REGISTERED, CREATE, Medium, "Credential registered", ("credential", "/name")),

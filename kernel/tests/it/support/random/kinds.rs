@@ -117,6 +117,7 @@ kinds! {
         IdentityCommand::Unlink { .. } => "unlink-subject",
         IdentityCommand::NamePerson { .. } => "name-person",
         IdentityCommand::SetOwner { .. } => "set-owner",
+        IdentityCommand::EndRoles { .. } => "end-roles",
     };
     control(CONTROL) of ControlCommand {
         ControlCommand::ErasePayload { .. } => "erase-payload",
