@@ -10,6 +10,7 @@ use assent_kernel::decide::{Decision, decide, prepare};
 use assent_kernel::refusal::Refusal;
 use assent_kernel::rules::knows_people;
 use assent_kernel::state::keys::{CredentialTermsRecord, IssuerOptionsRecord, IssuersRecord};
+use assent_kernel::state::{StateKey, StateRead};
 use assent_kernel::terms::issuer::IssuerOptions;
 use assent_kernel::terms::person::has_duties;
 use assent_ledger::entry::Entry;
@@ -67,9 +68,14 @@ impl Api {
             token_hash: field::hash("token_hash", &request.token_hash)?,
         };
         let (trusted, options) = self.trusted_by(&exchange.tenant);
-        let (tenant, mut missing) = (exchange.tenant.clone(), Vec::new());
+        let (tenant, requested, mut missing) = (exchange.tenant.clone(), exchange.role, Vec::new());
         let now = self.node.clock().times().external;
-        let response = match self.issuers.verify(&trusted, &options, exchange, now, &mut missing).await {
+        let verified = self.issuers.verify(&trusted, &options, exchange, now, &mut missing).await;
+        // An agent's token often lacks the groups of the person whose account it uses.
+        if requested == Some(Role::Agent) || verified.as_ref().is_ok_and(|verified| self.is_agent(&verified.token)) {
+            missing.clear();
+        }
+        let response = match verified {
             Ok(verified) => self.sign_in(request_id, verified).await,
             Err(error) => Err(error),
         };
@@ -79,6 +85,12 @@ impl Api {
                 .await?;
         }
         response
+    }
+
+    /// A leaver's token can match an issuer's mapping for agents too, but agents are registered.
+    fn is_agent(&self, token: &VerifiedToken) -> bool {
+        let view = self.node.store().view();
+        token.role == Role::Agent && view.named(StateKey::Principal, &token.tenant, &[&token.subject]).is_some()
     }
 
     async fn sign_in(&self, request_id: RequestId, verified: Verified) -> Result<ExchangeTokenResponse, ApiError> {

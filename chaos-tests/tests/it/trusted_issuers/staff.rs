@@ -149,11 +149,27 @@ async fn a_token_without_the_group_ends_credentials_and_votes_even_if_it_is_refu
     let older = with(account("ada", &["leads"]), json!({"iat": now() - 60, "exp": now() + 3_600}));
     refused(&rig.sign_in_to(TENANT, "ada", older).await, "newer token");
     done(rig.run_as("moved", "approval list").await);
+}
 
-    rig.set("staff", "", &format!("{STAFF} --require groups=staff")).await;
-    rig.sign_in("joe", account("joe", &["leads", "staff"])).await;
-    refused(&rig.sign_in_to(TENANT, "left", account("joe", &["leads"])).await, "groups");
-    refused(&rig.run_as("joe", "approval list").await, "no longer gives this role");
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_a_lost_membership_ends_a_role() {
+    let rig = Rig::with_staff("memberships").await;
+    let terms = "--require groups=staff --require amr=mfa --role tenant-admin:job=deploy --role agent";
+    rig.set("staff", "", &format!("{STAFF} {terms}")).await;
+    for (name, groups, changes, ends) in [
+        ("ann", &["leads", "staff"][..], json!({"amr": "pwd"}), false),
+        ("bob", &["leads", "staff"], json!({"amr": "mfa", "job": "test"}), false),
+        ("cat", &["leads"], json!({"amr": "mfa"}), true),
+        // This token is taken for that of an agent, which is not registered.
+        ("dan", &["staff"], json!({"amr": "mfa"}), true),
+    ] {
+        let first = if name == "bob" { account(name, &["staff"]) } else { account(name, &["leads", "staff"]) };
+        rig.sign_in(name, with(first, json!({"amr": "mfa", "job": "deploy"}))).await;
+        assert!(!rig.person(&format!("staff:id-{name}")).await.last_sign_in.is_empty());
+        rig.sign_in_to(TENANT, "later", with(account(name, groups), changes)).await;
+        let output = rig.run_as(name, "approval list").await;
+        assert_eq!(output.err.contains("no longer gives this role"), ends, "{name}: {}", output.err);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -157,17 +157,24 @@ pub fn roles(jwt: &Jwt<'_>, issuer: &Issuer) -> Vec<Role> {
     roles
 }
 
-/// The roles of people that an issuer has and does not give a token with these `unmet` claims.
+/// Whether a claim is about its subject, like `groups` or `/realm_access/roles`. Others, like `amr` or `workflow`, differ from token to token.
+fn is_membership(claim: &str) -> bool {
+    ["group", "role"].iter().any(|word| claim.to_ascii_lowercase().contains(word))
+}
+
+/// The roles of people that a token with these `unmet` claims does not get for lack of a membership.
 pub fn missing_roles(jwt: &Jwt<'_>, issuer: &Issuer, unmet: &BTreeSet<&str>) -> Vec<Role> {
     // Neither a token for another application nor one whose groups were left out says anything about them.
-    let is_foreign =
-        unmet.contains("azp") || unmet.contains("/azp") || person::check_party(jwt, issuer, Role::Approver).is_err();
-    if is_foreign || find(jwt, "_claim_names").is_some() {
+    let is_foreign = person::check_party(jwt, issuer, Role::Approver).is_err();
+    if is_foreign || !unmet.iter().all(|claim| is_membership(claim)) || find(jwt, "/_claim_names/groups").is_some() {
         return Vec::new();
     }
-    let given = if unmet.is_empty() { roles(jwt, issuer) } else { Vec::new() };
-    let is_mapped = |role: &Role| *role != Role::Agent && issuer.roles.iter().any(|mapping| mapping.role == *role);
-    Role::ALL.into_iter().filter(|role| is_mapped(role) && !given.contains(role)).collect()
+    let given = roles(jwt, issuer);
+    let is_missing = |role: &Role| {
+        let mut mappings = issuer.roles.iter().filter(|mapping| mapping.role == *role && *role != Role::Agent);
+        mappings.any(|mapping| !unmet.is_empty() || (is_membership(&mapping.claim) && !given.contains(role)))
+    };
+    Role::ALL.into_iter().filter(is_missing).collect()
 }
 
 /// The roles in policies that an issuer gives a token.

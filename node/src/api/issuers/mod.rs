@@ -151,10 +151,6 @@ impl Issuers {
                 Err(cause) => causes.push(format!("issuer {}: {cause}", known.issuer.name)),
             }
         }
-        // An agent's token often lacks the groups of the person whose account it uses.
-        if accepted.as_ref().map(|verified| verified.token.role).or(exchange.role) == Some(Role::Agent) {
-            missing.clear();
-        }
         accepted.ok_or_else(|| refused(causes.join("; ")))
     }
 }
