@@ -213,11 +213,12 @@ fn text_opt(field: &str, value: &str, max: usize) -> Result<Option<String>, ApiE
 }
 
 fn time(field: &str, text: &str) -> Result<Option<Time>, ApiError> {
-    let right = "a timestamp in the format of entries, such as 2026-01-02T03:04:05.000006Z";
-    match text {
-        "" => Ok(None),
-        text => Time::parse(text.as_bytes()).map(Some).ok_or_else(|| convert::wrong(field, "cannot be parsed", right)),
+    let right = "an RFC 3339 time, such as 2026-01-02T03:04:05Z";
+    if text.is_empty() {
+        return Ok(None);
     }
+    let time = Time::parse(text.as_bytes()).or_else(|| assent_kernel::terms::rfc_3339(text));
+    time.map(Some).ok_or_else(|| convert::wrong(field, "cannot be parsed", right))
 }
 
 fn text(field: &str, text: String, max: usize) -> Result<String, ApiError> {
@@ -448,6 +449,7 @@ mod tests {
             asked(EntriesRequest { from_time: "yesterday".to_owned(), ..none() })
                 .starts_with("from_time cannot be parsed")
         );
+        assert_eq!(time("from_time", "1970-01-01T01:00:01+01:00").ok(), Some(Some(Time(1_000_000))));
         let time = "2026-01-02T03:04:05.000006Z".to_owned();
         let query = Query::new(EntriesRequest { until_time: time, verdict: 1, ..none() }, &acme).unwrap();
         assert_eq!((query.wanted.verdict, query.wanted.from), (Some("deny"), None));

@@ -99,7 +99,7 @@ pub async fn identities(play: &mut Play<'_>) {
     let token_hash = sha256(&[token(&tenant, "brief").as_bytes()]).to_string();
     let exchange = json!({"tenant": tenant, "identity_token": "a.b.c", "token_hash": token_hash});
     play.refused("Control.ExchangeToken", "unregistered", exchange, "TOKEN_REFUSED").await;
-    let expires = |year: u32| format!("{year}-01-01T00:00:00.000000Z");
+    let expires = |year: u32| format!("{year}-01-01T00:00:00Z");
     let brief = json!({"tenant": tenant, "name": "brief", "token_hash": token_hash, "role": "auditor", "expires": expires(2200)});
     play.ok("Control.RegisterExpiringCredential", "admin", brief).await;
     play.ok("Control.ExpireCredential", "admin", json!({"tenant": tenant, "name": "brief", "expires": expires(2100)}))
