@@ -83,6 +83,14 @@ pub fn document(files: &BTreeMap<String, String>) -> Option<serde_json::Value> {
     serde_saphyr::from_str_with_options(text.trim_start_matches('\u{feff}'), options).ok()
 }
 
+/// The text of a bundle's Rego modules, inline or in its [`files`], to search for the names that they quote.
+pub fn rego(files: &BTreeMap<String, String>) -> String {
+    let modules =
+        files.iter().filter(|(path, _)| path.rsplit_once('.').is_some_and(|(_, extension)| extension == "rego"));
+    let inline = document(files).and_then(|document| Some(document.get("rego")?.to_string().replace("\\\"", "\"")));
+    modules.map(|(_, text)| text.clone()).chain(inline).collect()
+}
+
 fn unpack(source: &[u8]) -> io::Result<BTreeMap<String, String>> {
     let (mut archive, mut files) = (tar::Archive::new(GzDecoder::new(source).take(ARCHIVE_BYTES_MAX)), BTreeMap::new());
     for entry in archive.entries()? {

@@ -108,11 +108,8 @@ fn role_holders(source: &[u8], layers: &[&[u8]]) -> Option<Vec<String>> {
         let layer = diff::document(&files).unwrap_or_default();
         collect_asked(&layer, &mut asked);
         // Rego computes its roles, so each that it quotes counts.
-        let modules =
-            files.iter().filter(|(path, _)| path.rsplit_once('.').is_some_and(|(_, extension)| extension == "rego"));
-        rego.extend(modules.map(|(_, text)| text.clone()).chain(layer.get("rego").map(Value::to_string)));
+        rego += &diff::rego(&files);
     }
-    let rego = rego.replace("\\\"", "\"");
     let is_asked = |role: String| asked.contains(&role) || rego.contains(&format!("\"{role}\""));
     let principals = document.get("principals").and_then(Value::as_array).into_iter().flatten();
     let holders = principals.filter(|principal| names(principal.get("roles")).any(is_asked));

@@ -8,6 +8,7 @@ use super::error::ApplyError;
 use super::issuers::Issuer;
 use super::plan::{Plan, Scope};
 use super::policies::Policy;
+use crate::diff;
 use crate::history::{self, ChangeKind};
 
 /// Returns the issuers that a policy's source names.
@@ -82,11 +83,22 @@ pub async fn check_retired(
     let baselines = plan.declared.system.iter().flat_map(|system| system.baseline.iter().flatten());
     sources
         .extend(baselines.map(|(environment, policy)| ((BASELINE, environment.clone()), Some(policy.source.clone()))));
+    // Rego computes its conditions, so each name that it quotes counts.
+    let in_rego = |source: &[u8]| -> BTreeSet<String> {
+        let rego = diff::rego(&diff::files(source));
+        let is_named = |name: &&&str| rego.contains("issuer") && rego.contains(&format!("\"{name}\""));
+        retired.iter().filter(is_named).map(|name| (*name).to_owned()).collect()
+    };
+    let declared = policies.into_iter().flatten();
+    sources
+        .extend(declared.map(|(environment, policy)| ((DECLARED, environment.clone()), Some(policy.source.clone()))));
     for ((layer, environment), source) in sources {
         let (named, relation) = match source {
+            // `check_policies` reports their rules.
+            Some(source) if layer == DECLARED => (in_rego(&source), "named"),
             // They compile only with their policy, so every word counts.
             Some(source) if layer == RUNTIME => (words_beside_issuer(&source), "named"),
-            Some(source) => ((plan.declared.find_issuers)(&source), "named"),
+            Some(source) => (&(plan.declared.find_issuers)(&source) | &in_rego(&source), "named"),
             // Runtime rules respond to an incident, and an operator cannot read them.
             None if layer == RUNTIME => (retired.iter().map(|name| (*name).to_owned()).collect(), UNREADABLE),
             None => continue,
@@ -100,6 +112,7 @@ pub async fn check_retired(
 }
 
 const RUNTIME: &str = "runtime rules";
+const DECLARED: &str = "declared policy";
 const BASELINE: &str = "baseline";
 const UNREADABLE: &str = "this credential cannot read whether it is named";
 
