@@ -17,3 +17,5 @@ mod mcp_install;
 mod old_paths;
 #[cfg(feature = "policy")]
 mod policy_cases;
+#[cfg(feature = "policy")]
+mod policy_explain;

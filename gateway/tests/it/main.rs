@@ -5,6 +5,7 @@ mod conformance;
 mod conformance_state;
 mod conversations;
 mod dare;
+mod facts;
 mod generated;
 mod invariants;
 mod mcp;

@@ -396,3 +396,32 @@ fn every_outcome_is_recorded_at_the_limits() {
     }
     world.through_snapshot();
 }
+
+#[test]
+fn a_small_result_that_exhausts_the_extraction_steps_is_recorded_and_leaves_no_fact() {
+    let source = "form: short\ntools: [pay, {name: look, category: read, remember: [{fact: n, \
+                  value: 'size(result.map(a, size(result.map(b, size(result.map(c, 1))))))'}]}]\n\
+                  rules: [{tool: pay, condition: facts.n > 0, decision: allow}, {tool: look, decision: allow}]";
+    let mut world = world_at(13, source);
+    perform(&mut world, call("look", "{}"), "[1,1]");
+    assert_eq!(verdict(&mut world, pay("ann")), Allow);
+    // The innermost term alone takes 35³ = 42,875 steps, which exceeds `EXTRACTION_STEPS_MAX`.
+    let result = format!("[{}]", ["1"; 35].join(","));
+    perform(&mut world, call("look", "{}"), &result);
+    assert_eq!(last_payload(&world, OUTPUT_ROLE), Some(result.into_bytes()));
+    assert_eq!(codes(&mut world, pay("ann")), [FactMissing, NoMatchingRule]);
+    replays(&world);
+}
+
+#[test]
+fn a_said_recipient_needs_approval_after_a_sensitive_read() {
+    let source = "form: short\ntools: [{name: read_file, category: read, sensitivity: confidential}, pay]\nrules:\n\
+                  - {tool: pay, condition: run.sensitive_reads > 0, decision: escalate}\n\
+                  - {tool: pay, condition: said(args.to), decision: allow}\n\
+                  - {tool: read_file, decision: allow}";
+    let mut world = world_at(13, source);
+    world.must(me(), user_input("run-1", "Pay ann@example.com"));
+    assert_eq!(verdict(&mut world, pay("ann@example.com")), Allow);
+    perform(&mut world, call("read_file", "{}"), "{}");
+    assert_eq!(verdict(&mut world, pay("ann@example.com")), Escalate);
+}

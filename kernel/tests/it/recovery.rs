@@ -209,3 +209,24 @@ fn a_message_from_before_a_restore_is_not_accepted() {
     assert_eq!(messages::signed(&mut world, "agent-1", "agent-2", "1", |old| old.time = signed_at), NonceReplayed);
     assert!(messages::signed(&mut world, "agent-1", "agent-2", "2", |_| ()).is_allow());
 }
+
+#[test]
+fn a_restore_does_not_allow_a_refund_again() {
+    use crate::facts::{PENDING, desk, look_up, refund};
+    use crate::support::desk::{codes, perform, verdict};
+
+    // The backup may or may not contain the first refund.
+    for is_in_backup in [true, false] {
+        let mut world = desk();
+        look_up(&mut world, PENDING);
+        if is_in_backup {
+            perform(&mut world, refund(5), "{}");
+        }
+        world.must(node(), restore(&world));
+        world.through_snapshot();
+        world.clock += SECOND;
+        assert_eq!(codes(&mut world, refund(6)), [FactMissing, NoMatchingRule], "{is_in_backup}");
+        assert_eq!(verdict(&mut world, Evaluate { run_id: Some("run-2".into()), ..refund(6) }), Allow);
+        replays(&world);
+    }
+}
