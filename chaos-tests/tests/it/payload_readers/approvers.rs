@@ -4,7 +4,7 @@ use assent_chaos_tests::support::real_cluster::{RealCluster, TENANT, allowed_cal
 use assent_ledger::entry::Entry;
 use assent_ledger::keys::SecretKey;
 use assent_sdk::{Client, ClientError, v1};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{assent, deadline, done, entries, is_permitted, issue};
 
@@ -128,6 +128,45 @@ async fn a_request_or_a_counted_vote_opens_one_call_until_it_is_erased() {
     issue(&real, TENANT, ("admin", "tenant-admin", "")).await.erase_payload(erase, deadline()).await.unwrap();
     let erased = ada.payload(own, deadline()).await;
     assert!(matches!(erased, Err(ClientError::Refused { code, .. }) if code == "NOT_FOUND"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_command_line_shows_approvers_the_arguments_that_they_voted_on() {
+    let real = ledger("approver-calls").await;
+    for name in ["lead-a", "lead-b"] {
+        let line = format!("credential issue --tenant acme --name {name} --role approver --subject {name}");
+        done(assent(&real, &format!("{line} --out {name}.token")).await);
+    }
+    let ada = issue(&real, TENANT, ("a", "approver", "lead-a")).await;
+    let reviewer = issue(&real, TENANT, ("check", "reviewer", "check")).await;
+    let (pay, call) = waiting(&real, "crm.pay", 7).await;
+    for client in [&reviewer, &ada] {
+        vote(client, &pay, v1::ApprovalAction::Approve).await;
+    }
+    vote(&ada, &waiting(&real, "crm.read", 8).await.0, v1::ApprovalAction::Approve).await;
+    let (approval_id, action) = (waiting(&real, "crm.read", 9).await.0, v1::ApprovalAction::Modify.into());
+    let modify = v1::ResolveApprovalRequest { approval_id, action, inputs: r#"{"n":1}"#.into(), ..Default::default() };
+    ada.resolve_approval(modify, deadline()).await.unwrap();
+    // The agent repeats the two granted calls, which records further copies of their arguments.
+    for number in [8, 9] {
+        real.agent(TENANT).evaluate(allowed_call(number), deadline()).await.unwrap();
+    }
+
+    let arguments = async |name: &str, command: &str| {
+        let output = assent(&real, &format!("--json --token-file {name}.token {command}")).await;
+        assert_eq!(output.code, Some(0), "{}", output.err);
+        let calls = output.out.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+        calls.map(|call| call["arguments"]["n"].as_u64()).collect::<Vec<_>>()
+    };
+    assert_eq!(arguments("lead-a", "calls").await, [Some(7), Some(8), Some(1)]);
+    assert_eq!(arguments("lead-b", "calls").await, [None; 3]);
+    let show = format!("calls show {pay}");
+    assert_eq!(arguments("lead-a", &show).await, [Some(7)]);
+
+    let v1::PayloadRequest { seq, commitment, .. } = request(&call, "input", "", None);
+    let erase = v1::ErasePayloadRequest { tenant: TENANT.into(), seq, commitment, ..Default::default() };
+    issue(&real, TENANT, ("admin", "tenant-admin", "")).await.erase_payload(erase, deadline()).await.unwrap();
+    assert_eq!(arguments("lead-a", &show).await, [None]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

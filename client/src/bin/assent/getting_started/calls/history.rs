@@ -5,6 +5,7 @@ use std::ops::Range;
 use assent_calls::{CallRecord, CallState, CallTracker, MalformedEntry};
 use assent_ledger::entry::EntryView;
 use assent_sdk::{Client, TenantReader, v1};
+use tokio::sync::OnceCell;
 
 use super::entries::CallEntries;
 use super::limits::{FIRST_WINDOW, GROWTH};
@@ -52,6 +53,8 @@ pub struct History<'a> {
     pub context: &'a Context,
     pub client: Client,
     pub tenant: String,
+    /// Whether the credential is an approver's, once a call with a vote has raised the question.
+    pub is_approver: OnceCell<bool>,
 }
 
 impl<'a> History<'a> {
@@ -59,7 +62,7 @@ impl<'a> History<'a> {
     pub fn new(context: &'a Context, tenant: String) -> Result<Self, CliError> {
         let client = context.reader(&tenant)?;
         let tenant = if context.picking_node(&tenant).is_some() { LocalNode::TENANT.to_owned() } else { tenant };
-        Ok(History { context, client, tenant })
+        Ok(History { context, client, tenant, is_approver: OnceCell::new() })
     }
 
     /// The same with a new connection, for which the local node is started if it has exited.

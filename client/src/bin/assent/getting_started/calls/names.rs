@@ -88,7 +88,7 @@ async fn is_known(history: &History<'_>, flag: &str, name: &str) -> Option<bool>
     if ![AGENT.0, SUBJECT.0, APPROVER.0].contains(&flag) {
         return None;
     }
-    let History { client, context, tenant } = history;
+    let History { client, context, tenant, .. } = history;
     let tenant = crate::connection::tenant_scope::resolve(context, client, tenant.clone()).await.ok()?;
     let mut request = v1::ListRequest { tenant, limit: 1_000, ..Default::default() };
     loop {

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 
 use assent_calls::{CallRecord, PayloadRef};
 use assent_ledger::hash::Hash;
-use assent_sdk::ClientError;
+use assent_sdk::{ClientError, VerifiedPayload, v1};
 use futures::{StreamExt, TryStreamExt};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::history::History;
+use super::history::{History, parse};
 use super::limits::PAYLOAD_REQUESTS_MAX;
 use crate::terminal::output::CliError;
 
@@ -106,9 +106,52 @@ impl History<'_> {
 
     pub(super) async fn read(&self, call: &CallRecord, payload: Option<&PayloadRef>) -> Result<Content, CliError> {
         let Some(payload) = payload else { return Ok(Content::Absent) };
+        let has_votes = call.votes().any(|vote| vote.counted);
+        if has_votes && *self.is_approver.get_or_try_init(|| self.has_approver_role()).await? {
+            return self.read_as_voter(call, payload).await;
+        }
         let found =
             self.client.reader(&call.tenant, self.context.deadline()).payload(payload.seq, &payload.commitment).await?;
         Ok(found.map_or(Content::Unreadable, |found| Content::Bytes(found.content)))
+    }
+
+    async fn has_approver_role(&self) -> Result<bool, ClientError> {
+        Ok(self.client.whoami_stale(self.context.deadline()).await?.role == "approver")
+    }
+
+    /// Tries one counted vote of each voter, because the node knows which subjects are linked to the caller.
+    async fn read_as_voter(&self, call: &CallRecord, payload: &PayloadRef) -> Result<Content, CliError> {
+        let Some(payload) = self.voted_version(call, payload).await? else { return Ok(Content::Unreadable) };
+        let votes: BTreeMap<&str, u64> =
+            call.votes().filter(|vote| vote.counted).map(|vote| (vote.approver.as_str(), vote.seq)).collect();
+        for vote_seq in votes.into_values() {
+            let (tenant, commitment) = (call.tenant.clone(), payload.commitment.0.to_vec().into());
+            let request = v1::PayloadRequest { tenant, seq: payload.seq, commitment, vote_seq, ..Default::default() };
+            match self.client.payload(request, self.context.deadline()).await {
+                Ok(found) => return Ok(Content::Bytes(VerifiedPayload::new(&payload.commitment, &found)?.content)),
+                Err(ClientError::Refused { .. }) => {}
+                Err(error) => return Err(error.into()),
+            }
+        }
+        Ok(Content::Unreadable)
+    }
+
+    /// The version of a payload that approvers saw. The decision that starts a call has its own copies of the arguments, which a vote
+    /// does not open.
+    async fn voted_version(&self, call: &CallRecord, payload: &PayloadRef) -> Result<Option<PayloadRef>, CliError> {
+        match payload.role.as_str() {
+            REPLACEMENT => {
+                let cast = call.votes().filter(|vote| vote.counted).flat_map(|vote| &vote.payloads);
+                Ok(cast.filter(|known| known.role == "modified").max_by_key(|known| known.seq).cloned())
+            }
+            "input" if payload.seq != call.id => {
+                let first = self.entries().starting_at(call.id).first().await?;
+                let Some(first) = first.filter(|first| first.seq == call.id) else { return Ok(None) };
+                let payloads = PayloadRef::of(&parse(&first)?);
+                Ok(payloads.into_iter().find(|known| known.role == payload.role))
+            }
+            _ => Ok(Some(payload.clone())),
+        }
     }
 
     async fn read_batches(&self, wanted: &[(&CallRecord, Option<&PayloadRef>)]) -> Result<Vec<Content>, CliError> {
