@@ -103,6 +103,35 @@ def test_two_approvers_clear_forty_requests_by_keyboard_across_a_restart(
     assert cast == {(*vote, True): count for vote, count in expected.items()}
 
 
+def test_the_inbox_is_sorted_filtered_and_walked_until_shortcuts_are_off(visit: Visit, tenant: Tenant) -> None:
+    tenant.ask("payouts.send", payout(90000), agent="claims-2", run="first")
+    tenant.ask("records.import", {"path": "/a"}, agent="claims-1", run="second")
+    last = tenant.ask("payouts.send", payout(91000), agent="claims-3", run="third")
+    page = visit(tenant, "approver", f"/approvals/{last}")
+    agents, order = page.locator(".inbox-agent"), page.get_by_label("Order", exact=True)
+    order.select_option(label="By agent")
+    expect(agents).to_contain_text(["claims-1", "claims-2", "claims-3"])
+    order.select_option(label="By tool")
+    expect(agents).to_contain_text(["claims-2", "claims-3", "claims-1"])
+    order.blur()
+    page.keyboard.press("k")
+    expect(page.locator(".inbox-row[aria-current]")).to_contain_text("claims-2")
+    page.keyboard.press("x")
+    expect(page.locator(".inbox li:has(:checked)")).to_contain_text("claims-2")
+
+    page.keyboard.press("?")
+    page.get_by_role("dialog", name="Keyboard shortcuts").get_by_label("Use shortcuts").uncheck()
+    page.keyboard.press("Escape")
+    expect(page.locator("dialog[open]")).to_have_count(0)
+    page.keyboard.press("x")
+    # The click is handled after the key, so the count shows that the key left the selection alone.
+    page.locator(".inbox li input").last.check()
+    expect(page.locator(".inbox-head h2").first).to_have_text("2 selected")
+    page.get_by_label("Agent", exact=True).select_option("spiffe://dunmore/agent/claims-3")
+    expect(agents).to_have_count(1)
+    expect(agents).to_contain_text("claims-3")
+
+
 def test_bulk_approval_leaves_out_what_was_not_shown(visit: Visit, tenant: Tenant) -> None:
     changed = tenant.ask("payouts.send", payout(450000))
     tenant.ask("records.import", {"rows": "x" * 5000})
@@ -169,6 +198,8 @@ def test_a_mail_with_crlf_is_read_and_edited_as_text(visit: Visit, tenant: Tenan
     page = visit(tenant, "approver", f"/approvals/{approval}")
     expect(page.locator(".arguments dd")).to_contain_text(["Lines end with CRLF", "Contains invisible characters"])
     expect(page.locator(".arguments .invisible")).to_have_count(1)
+    unlabelled = "No untrusted label. Only tools and steps that declare labels are tracked."
+    expect(page.locator(".request")).to_contain_text(unlabelled)
     page.keyboard.press("m")
     expect(page.get_by_label("mail", exact=True)).to_have_value("Hello\nBye")
     page.get_by_label("mail", exact=True).fill("Hello\nRegards")
