@@ -114,7 +114,7 @@ def test_the_command_line_signs_in_votes_and_signs_out(browser: Browser, company
     assert "operator" in terminal.run("whoami", f"--token-file={company.ledger.operator}")
 
     company.ledger.run("issuer", "remove", "cli", "--tenant", tenant.name)
-    assert "changed or removed; run `assent login`" in terminal.run("whoami")
+    assert "no longer gives this role; run `assent login`" in terminal.run("whoami")
     revoked = company.provider.log.read_text().count("grant revoked")
     assert terminal.run("logout") == "signed out\n"
     assert company.provider.log.read_text().count("grant revoked") == revoked + 1
