@@ -93,8 +93,8 @@ async fn pruning_keeps_the_links_of_sign_ins_and_the_issuers_of_runtime_rules() 
         assert!(output.code == Some(1) && output.out.contains(cause), "{flags}: {}{}", output.out, output.err);
     }
     set_rules("people").await;
-    for (issuer, conflicts) in [("staff", true), ("people", false)] {
-        let module = format!("package assent\ndecision := input.identity.issuer != \"{issuer}\"");
+    for (issuer, conflicts) in [("\"staff\"", true), ("`staff`", true), ("\"people\"", false)] {
+        let module = format!("package assent\ndecision := input.identity.issuer != {issuer}");
         let policy =
             json!({"form": "short", "tools": ["t"], "rego": {"modules": [{"file": "p.rego", "source": module}]}});
         fs::write(real.dir().join("rego.json"), policy.to_string()).unwrap();

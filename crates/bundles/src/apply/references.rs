@@ -83,12 +83,6 @@ pub async fn check_retired(
     let baselines = plan.declared.system.iter().flat_map(|system| system.baseline.iter().flatten());
     sources
         .extend(baselines.map(|(environment, policy)| ((BASELINE, environment.clone()), Some(policy.source.clone()))));
-    // Rego computes its conditions, so each name that it quotes counts.
-    let in_rego = |source: &[u8]| -> BTreeSet<String> {
-        let rego = diff::rego(&diff::files(source));
-        let is_named = |name: &&&str| rego.contains("issuer") && rego.contains(&format!("\"{name}\""));
-        retired.iter().filter(is_named).map(|name| (*name).to_owned()).collect()
-    };
     let declared = policies.into_iter().flatten();
     sources
         .extend(declared.map(|(environment, policy)| ((DECLARED, environment.clone()), Some(policy.source.clone()))));
@@ -116,9 +110,22 @@ const DECLARED: &str = "declared policy";
 const BASELINE: &str = "baseline";
 const UNREADABLE: &str = "this credential cannot read whether it is named";
 
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| !c.is_ascii_alphanumeric() && !"._:/@#-".contains(c))
+}
+
 /// The words of a source that mentions an issuer at all.
 fn words_beside_issuer(source: &[u8]) -> BTreeSet<String> {
     let text = String::from_utf8_lossy(source);
-    let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"._:/@#-".contains(c));
-    if text.contains("issuer") { words.map(str::to_owned).collect() } else { BTreeSet::new() }
+    if text.contains("issuer") { words(&text).map(str::to_owned).collect() } else { BTreeSet::new() }
+}
+
+/// The strings in a policy's Rego and its data, if the Rego mentions an issuer. It computes its conditions, so each of them counts.
+fn in_rego(source: &[u8]) -> BTreeSet<String> {
+    let files = diff::files(source);
+    let rego = Some(diff::rego(&files)).filter(|rego| rego.contains("issuer"));
+    let is_data = |path: &str| path.rsplit('/').next().is_some_and(|name| name.starts_with("data."));
+    let data = files.iter().filter(|(path, _)| rego.is_some() && is_data(path)).flat_map(|(_, text)| words(text));
+    let quoted = rego.iter().flat_map(|rego| rego.split(['"', '`']));
+    quoted.chain(data).map(str::to_owned).collect()
 }
