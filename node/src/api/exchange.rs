@@ -72,7 +72,7 @@ impl Api {
         let now = self.node.clock().times().external;
         let verified = self.issuers.verify(&trusted, &options, exchange, now, &mut missing).await;
         // An agent's token often lacks the groups of the person whose account it uses.
-        if requested == Some(Role::Agent) || verified.as_ref().is_ok_and(|verified| self.is_agent(&verified.token)) {
+        if requested == Some(Role::Agent) || verified.as_ref().is_ok_and(|verified| self.is_agent(verified)) {
             missing.clear();
         }
         let response = match verified {
@@ -87,14 +87,14 @@ impl Api {
         response
     }
 
-    /// A leaver's token can match an issuer's mapping for agents too, but agents are registered.
-    fn is_agent(&self, token: &VerifiedToken) -> bool {
+    /// A leaver's token can match an issuer for agents too, but agents are registered.
+    fn is_agent(&self, Verified { token, is_agent, .. }: &Verified) -> bool {
         let view = self.node.store().view();
-        token.role == Role::Agent && view.named(StateKey::Principal, &token.tenant, &[&token.subject]).is_some()
+        *is_agent && view.named(StateKey::Principal, &token.tenant, &[&token.subject]).is_some()
     }
 
     async fn sign_in(&self, request_id: RequestId, verified: Verified) -> Result<ExchangeTokenResponse, ApiError> {
-        let (Verified { mut token, grants, roles, name, account }, times) = (verified, self.node.clock().times());
+        let (Verified { mut token, grants, roles, name, account, .. }, times) = (verified, self.node.clock().times());
         account.check(self.node.store().view().as_ref(), &token).map_err(|refusal| errors::refused(&refusal))?;
         // The kernel compares the expiry with ledger time.
         token.token_expires = Time(token.token_expires.0.saturating_add(times.lead_micros())).min(Time::MAX);

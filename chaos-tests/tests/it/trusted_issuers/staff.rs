@@ -156,11 +156,13 @@ async fn only_a_lost_membership_ends_a_role() {
     let rig = Rig::with_staff("memberships").await;
     let terms = "--require groups=staff --require amr=mfa --role tenant-admin:job=deploy --role agent";
     rig.set("staff", "", &format!("{STAFF} {terms}")).await;
+    rig.assent("principal register staff:id-dan").await;
     for (name, groups, changes, ends) in [
         ("ann", &["leads", "staff"][..], json!({"amr": "pwd"}), false),
         ("bob", &["leads", "staff"], json!({"amr": "mfa", "job": "test"}), false),
         ("cat", &["leads"], json!({"amr": "mfa"}), true),
-        // This token is taken for that of an agent, which is not registered.
+        ("eve", &["staff"], json!({"amr": "pwd"}), true),
+        // This token gets the role of an agent, but nothing marks it as one.
         ("dan", &["staff"], json!({"amr": "mfa"}), true),
     ] {
         let first = if name == "bob" { account(name, &["staff"]) } else { account(name, &["leads", "staff"]) };

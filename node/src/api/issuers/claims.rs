@@ -159,22 +159,32 @@ pub fn roles(jwt: &Jwt<'_>, issuer: &Issuer) -> Vec<Role> {
 
 /// Whether a claim is about its subject, like `groups` or `/realm_access/roles`. Others, like `amr` or `workflow`, differ from token to token.
 fn is_membership(claim: &str) -> bool {
-    ["group", "role"].iter().any(|word| claim.to_ascii_lowercase().contains(word))
+    ["group", "role", "team", "member"].iter().any(|word| claim.to_ascii_lowercase().contains(word))
 }
 
 /// The roles of people that a token with these `unmet` claims does not get for lack of a membership.
-pub fn missing_roles(jwt: &Jwt<'_>, issuer: &Issuer, unmet: &BTreeSet<&str>) -> Vec<Role> {
-    // Neither a token for another application nor one whose groups were left out says anything about them.
-    let is_foreign = person::check_party(jwt, issuer, Role::Approver).is_err();
-    if is_foreign || !unmet.iter().all(|claim| is_membership(claim)) || find(jwt, "/_claim_names/groups").is_some() {
+pub fn missing_roles(jwt: &Jwt<'_>, issuer: &Issuer, options: &IssuerOptions, unmet: &BTreeSet<&str>) -> Vec<Role> {
+    // How the bearer authenticated does not change their groups, but another client or scope may get none.
+    let is_foreign = person::check_party(jwt, issuer, Role::Approver).is_err()
+        || unmet.iter().any(|claim| !is_membership(claim) && !["amr", "acr"].contains(claim));
+    if is_foreign || find(jwt, "/_claim_names/groups").is_some() {
         return Vec::new();
     }
-    let given = roles(jwt, issuer);
+    let (given, has_left) = (roles(jwt, issuer), unmet.iter().any(|claim| is_membership(claim)));
+    // UserInfo is not requested for a token that fails a requirement.
+    let is_complete = unmet.is_empty() || !options.userinfo;
     let is_missing = |role: &Role| {
         let mut mappings = issuer.roles.iter().filter(|mapping| mapping.role == *role && *role != Role::Agent);
-        mappings.any(|mapping| !unmet.is_empty() || (is_membership(&mapping.claim) && !given.contains(role)))
+        mappings.any(|mapping| has_left || (is_complete && is_membership(&mapping.claim) && !given.contains(role)))
     };
     Role::ALL.into_iter().filter(is_missing).collect()
+}
+
+/// Whether an issuer is only for agents, or a claim marks the token as an agent's. A mapping without a claim also takes a leaver's token.
+pub fn marks_agent(jwt: &Jwt<'_>, issuer: &Issuer) -> bool {
+    let mut of_agents = issuer.roles.iter().filter(|mapping| mapping.role == Role::Agent);
+    of_agents.clone().count() == issuer.roles.len()
+        || of_agents.any(|mapping| !mapping.claim.is_empty() && maps(jwt, issuer, &mapping.claim, &mapping.value))
 }
 
 /// The roles in policies that an issuer gives a token.

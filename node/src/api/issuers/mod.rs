@@ -58,6 +58,8 @@ pub struct Verified {
     pub grants: TokenGrants,
     /// All roles that the bearer can request.
     pub roles: Vec<Role>,
+    /// Whether the role is `agent`, and not merely for lack of another.
+    pub is_agent: bool,
     /// The claim `name` of a person.
     pub name: Option<String>,
     /// The bearer's subjects at the provider's other issuers, which must be checked against the state.
@@ -173,7 +175,7 @@ async fn accept(
         userinfo::complete(&mut jwt, &info, issuer, options);
     }
     let (roles, token_issued) =
-        (claims::missing_roles(&jwt, issuer, &unmet), claims::issued(&jwt).unwrap_or(token_expires));
+        (claims::missing_roles(&jwt, issuer, options, &unmet), claims::issued(&jwt).unwrap_or(token_expires));
     if !roles.is_empty() {
         missing.push(MissingRoles { issuer: issuer.name.clone(), subject: subject.clone(), roles, token_issued });
     }
@@ -203,6 +205,7 @@ async fn accept(
         },
         grants,
         roles: claims::roles(&jwt, issuer),
+        is_agent: role == Role::Agent && claims::marks_agent(&jwt, issuer),
         name: name.map(|name| name.trim().to_owned()),
         account,
     })
