@@ -15,6 +15,10 @@ import { scripted as aiSdkModel } from "../build/scripted/ai-sdk.js";
 import { guard, userInput } from "../build/langchain-guard.js";
 import { Scripted as LangChainModel } from "../build/scripted/langchain.js";
 import { scripted as openaiModel } from "../build/scripted/openai-agents.js";
+import { userInputGuardrail, userInputStep } from "../build/user-input.js";
+
+// Old versions start a trace in spite of `tracingDisabled`.
+openai.setTracingDisabled(true);
 
 const name = "pay_invoice";
 const description = "Pays an invoice";
@@ -23,19 +27,19 @@ const prompt = "Pay invoice I-1.";
 
 /** Has a framework's agent use a tool. */
 const FRAMEWORKS = {
-  "ai-sdk": (execute, input = prompt) => {
+  "ai-sdk": (execute, input = prompt, settings = {}) => {
     const tools = { [name]: ai.tool({ description, inputSchema: schema, execute }) };
-    return ai.generateText({ model: aiSdkModel(), prompt: input, stopWhen: ai.stepCountIs(5), tools });
+    return ai.generateText({ model: aiSdkModel(), prompt: input, stopWhen: ai.stepCountIs(5), tools, ...settings });
   },
   langchain: (execute, middleware = []) => {
     const tools = [langchain.tool(execute, { name, description, schema })];
     const agent = langchain.createAgent({ model: new LangChainModel(), tools, middleware });
     return agent.invoke({ messages: [{ role: "user", content: prompt }] });
   },
-  "openai-agents": (execute, input = prompt) => {
+  "openai-agents": (execute, input = prompt, settings = {}) => {
     const tools = [openai.tool({ name, description, parameters: schema, execute })];
     const agent = new openai.Agent({ name: "Payer", model: openaiModel(), tools });
-    return new openai.Runner({ tracingDisabled: true }).run(agent, input);
+    return new openai.Runner({ tracingDisabled: true, ...settings }).run(agent, input);
   },
 };
 
@@ -107,20 +111,78 @@ test("langchain: a stream that is read outside keeps its run, and a pause leaves
   assert.deepEqual(await node.statuses("streamed"), ["suspended", "success"]);
 });
 
-for (const [framework, message] of [
-  ["ai-sdk", { role: "user", content: [{ type: "text", text: prompt }] }],
-  ["openai-agents", openai.user(prompt)],
+const words = async run => (await node.client().recording(run)).steps.map(({ content }) => content);
+
+for (const [framework, hook, message] of [
+  [
+    "ai-sdk",
+    assent => ({ prepareStep: userInputStep(assent) }),
+    { role: "user", content: [{ type: "text", text: prompt }] },
+  ],
+  ["openai-agents", assent => ({ inputGuardrails: [userInputGuardrail(assent)] }), openai.user(prompt)],
 ]) {
-  test(`${framework}: one line records the user's message`, async () => {
-    const [assent, run] = [node.client(), `words-${framework}`];
-    await assent.run(run, async () => {
-      await assent.userInputFrom([message]);
-      await FRAMEWORKS[framework](assent.tool(name, ({ amount }) => `paid ${amount}`).forModel, [message]);
+  const use = FRAMEWORKS[framework];
+
+  test(`${framework}: the hook records only the user's message`, async () => {
+    const [assent, run] = [node.client({ strict: true }), `words-${framework}`];
+    const pay = assent.tool(name, async ({ amount }) => {
+      await use(() => "paid 1", "a parent's prompt", hook(assent));
+      return `paid ${amount}`;
     });
-    const { steps } = await assent.recording(run);
-    assert.deepEqual([steps.map(({ content }) => content), await node.statuses(run)], [[prompt], ["success"]]);
+    for (const input of [prompt, [message], [{ role: "user", content: "a summary" }, message]]) {
+      await assent.run(run, () => use(pay.forModel, input, hook(assent)));
+    }
+    // The scripted model calls no tool after two messages.
+    assert.deepEqual(await node.statuses(run), ["success", "success"]);
+    assert.deepEqual(await words(run), [prompt, prompt, prompt]);
+  });
+
+  test(`${framework}: no tool runs if the hook cannot record`, async () => {
+    const [stranger, paid] = [node.client({ tokenFile: node.path("ada.token") }), []];
+    const ask = () => use(({ amount }) => `paid ${paid.push(amount)}`, prompt, hook(stranger));
+    await assert.rejects(stranger.run(`unrecorded-${framework}`, ask), /approver|permission/i);
+    assert.deepEqual(paid, []);
   });
 }
+
+test("ai-sdk: the hook of an agent records in the run of a stream that is read outside", async () => {
+  const assent = node.client({ strict: true });
+  const finish = { type: "finish", finishReason: "stop", usage: {} };
+  const model = {
+    ...aiSdkModel(),
+    doStream: async () => ({ stream: ai.simulateReadableStream({ chunks: [finish] }) }),
+  };
+  const agent = new ai.Experimental_Agent({ model, system: "Pay.", prepareStep: userInputStep(assent) });
+  const result = await assent.run("words-streamed", () => agent.stream({ prompt }));
+  await result.consumeStream();
+  assert.deepEqual(await words("words-streamed"), [prompt]);
+});
+
+test("openai-agents: the hook records nothing for a handoff or an agent used as a tool", async () => {
+  const assent = node.client({ strict: true });
+  const heard = [];
+  const getResponse = request => {
+    heard.push(JSON.stringify(request.input).includes("a parent's prompt"));
+    return openaiModel().getResponse({ input: ["paid 1"] });
+  };
+  const subagent = new openai.Agent({ name: "Subagent", model: { getResponse } });
+  const inputFilter = () => ({ inputHistory: [openai.user("a parent's prompt")], preHandoffItems: [], newItems: [] });
+  const delegate = async request => {
+    const response = await openaiModel().getResponse(request);
+    response.output[0].arguments &&= JSON.stringify({ input: "a parent's prompt" });
+    return response;
+  };
+  const runner = new openai.Runner({ tracingDisabled: true, inputGuardrails: [userInputGuardrail(assent)] });
+  for (const way of [
+    { tools: [subagent.asTool({ toolName: name, runConfig: { tracingDisabled: true } })] },
+    { handoffs: [openai.handoff(subagent, { toolNameOverride: name, inputFilter })] },
+  ]) {
+    const agent = new openai.Agent({ name: "Payer", model: { getResponse: delegate }, ...way });
+    await assent.run("words-delegated", () => runner.run(agent, prompt));
+  }
+  assert.deepEqual(heard, [true, true]);
+  assert.deepEqual(await words("words-delegated"), [prompt, prompt]);
+});
 
 test("langchain: only the user's message is recorded, and not a subagent's prompt", async () => {
   const assent = node.client();

@@ -75,7 +75,7 @@ def test_langchain_records_only_the_users_messages(office: dict[str, str], tmp_p
 
 
 @pytest.mark.parametrize("framework", ["adk", "claude", "crewai", "openai", "pydantic"])
-def test_one_line_records_the_users_words(node: Node, office: dict[str, str], tmp_path: Path, framework: str) -> None:
+def test_the_users_words_are_recorded(node: Node, office: dict[str, str], tmp_path: Path, framework: str) -> None:
     policy = tmp_path / "said.yaml"
     rules = "rules: [{id: named, match: {}, condition: said(args.invoice_id), decision: allow}]"
     policy.write_text((EXAMPLES / "policy.yaml").read_text().partition("rules:")[0] + rules)
@@ -87,4 +87,6 @@ def test_one_line_records_the_users_words(node: Node, office: dict[str, str], tm
         "OPENAI_AGENTS_DISABLE_TRACING": "1",
     }
     more = {"FRAMEWORK": framework, "PYTHONPATH": str(EXAMPLES), "HOME": str(tmp_path), "PATH": os.environ["PATH"]}
+    hooks = ["adk", "crewai"] if FRAMEWORKS.name.endswith("-oldest") else ["adk", "crewai", "openai", "pydantic"]
+    more |= {"HAS_HOOK": "1" if framework in hooks else "", "APPROVER": str(node.folder / "bob.token")}
     assert output(framework, script, task, **office, **more, **quiet).endswith(f"['I-100'] ['Hello.', '{task}']\n")
