@@ -222,7 +222,7 @@ impl Knowledge {
                     "no look-up in this run has returned the `{fact}` that the call needs; if you have not yet, call {lookups} first"
                 )),
                 (true, false) if self.view.lacks_listing(fact) && self.view.has_lost_rows(fact) => Some(format!(
-                    "the last look-up of the list `{fact}` failed, or its result was too large or did not fit the policy's `remember`; call {lookups} without arguments, and tell the user if that does not help"
+                    "the list `{fact}` is incomplete, for example because its look-up failed, overlapped with another, was too large or did not fit the policy's `remember`; call {lookups} without arguments, and tell the user if that does not help"
                 )),
                 (true, false) if self.view.lacks_listing(fact) => {
                     Some(format!("the call needs a recent and complete list `{fact}`; call {lookups} without arguments"))
@@ -231,7 +231,7 @@ impl Knowledge {
                     "`{fact}` is incomplete in this run, for example because a result was too large or did not fit the policy's `remember`; call {lookups}, and tell the user if that does not help"
                 )),
                 (true, false) => {
-                    Some(format!("`{fact}` is not known for this call; wait for running calls, then call {lookups}, and tell the user if that does not help"))
+                    Some(format!("`{fact}` is not known for this call; wait for running calls, then call {lookups}. If that does not help, tell the user, because an earlier call may have an unknown outcome"))
                 }
                 (true, true) => Some(format!(
                     "`{fact}` is not known, because an earlier call's outcome is unknown or no longer stored"

@@ -61,17 +61,30 @@ pub(super) fn start(record: &mut FactsRecord, view: &FactView, fact: &str, call:
 pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutcome<'_>) {
     let entry = outcome.template.entry;
     // They come from the clauses and not from `running`, because a second outcome can follow an unknown one.
-    let forgets: Vec<_> = outcome.extraction.targets().filter(|(.., change)| *change == Change::Forgets).collect();
+    let (forgets, writes): (Vec<_>, Vec<_>) =
+        outcome.extraction.targets().partition(|(.., change)| *change == Change::Forgets);
     let mut tables = Vec::new();
     for table in record.tables.iter_mut().filter(|table| table.environment == view.environment) {
-        // A call with an unknown outcome can still turn out to have succeeded.
+        let name = table.name.clone();
+        let is_list = outcome.extraction.replaces(&name);
+        let is_tracked = table.running.iter().any(|call| call.call == outcome.call && call.change != Change::Forgets);
+        let has_failed = outcome.status == Completion::Failure
+            && outcome.extraction.remembering(&name).all(|clause| clause.trusts(outcome.reporter));
+        // A write that started before its clause, or was erased while it ran.
+        for (_, key, change) in writes.iter().filter(|(fact, ..)| *fact == name && !is_tracked && !has_failed) {
+            if *change == Change::Overwrites {
+                lose_effect(table, (key.as_deref(), *change), entry);
+            }
+        }
+        // A call with an unknown outcome can still take effect, so what it remembers stays unknown, and so does absence from a list
+        // that it changes. Other rows may be looked up again, because every error of a tool is such an outcome.
+        let changes_list = !is_list && view.definitions.get(&name).is_some_and(|definition| definition.is_list);
         let is_over = |call: &mut RunningCall| {
-            call.call == outcome.call && (call.change == Change::Forgets || outcome.status != Completion::Unknown)
+            call.call == outcome.call
+                && (outcome.status != Completion::Unknown || (call.change == Change::Forgets && !changes_list))
         };
         let ended: Vec<RunningCall> = table.running.extract_if(.., is_over).collect();
-        let name = table.name.clone();
         let remembering: Vec<&RunningCall> = ended.iter().filter(|call| call.change != Change::Forgets).collect();
-        let is_list = outcome.extraction.replaces(&name);
         // A list may lack what another call has added while it was read.
         let newest = table.rows.iter().filter(|_| is_list).map(FactRow::updated).fold(table.forgotten, Seq::max);
         let is_stale = ended.first().is_some_and(|call| newest > call.decision);
@@ -136,7 +149,7 @@ fn end_list(table: &mut FactTable, outcome: &CallOutcome<'_>, replaced: Vec<Fact
         lose(table, outcome.template.entry);
     } else if table.listing.is_some() && outcome.extraction.is_only_source(&table.name) {
         table.is_incomplete = false;
-        // A call that forgets nothing any more has ended with an unknown outcome.
+        // A look-up that forgets nothing any more has ended with an unknown outcome.
         let forgetting = table.running.iter().filter(|call| call.change == Change::Forgets);
         let mut running: BTreeSet<String> = forgetting.map(|call| call.call.clone()).collect();
         // An earlier look-up may never end. If it does, it finds that it is not running, and the list becomes unknown.
@@ -172,7 +185,7 @@ fn remember(
         Some(rows) => rows.into_iter().map(|(key, value)| (key, Some(value).filter(|_| !is_stale))).collect(),
         None => {
             for call in calls.iter().filter(|call| call.key.is_none()) {
-                lose_effect(table, call, outcome.template.entry);
+                lose_effect(table, (None, call.change), outcome.template.entry);
             }
             let keys: BTreeSet<String> = calls.iter().filter_map(|call| call.key.clone()).collect();
             keys.into_iter().map(|key| (key, None)).collect()
@@ -293,7 +306,10 @@ pub(super) fn remove(record: &mut FactsRecord, entry: Seq, is_gone: impl Fn(Seq,
         }
         let is_gone_call = |call: &mut RunningCall| call.change != Change::Forgets && is_gone(call.decision, None);
         for call in table.running.extract_if(.., is_gone_call).collect::<Vec<_>>() {
-            lose_effect(table, &call, entry);
+            lose_effect(table, (call.key.as_deref(), call.change), entry);
+            // It can still make a newer look-up untrue.
+            let is_write = call.change == Change::Overwrites;
+            table.running.extend(is_write.then_some(RunningCall { change: Change::Forgets, ..call }));
         }
         table.running.iter_mut().filter(|call| is_gone(call.decision, None)).for_each(|call| call.key = None);
     }
@@ -302,9 +318,9 @@ pub(super) fn remove(record: &mut FactsRecord, entry: Seq, is_gone: impl Fn(Seq,
 }
 
 /// What a call has done will never be known, so neither are the rows that it may have overwritten.
-fn lose_effect(table: &mut FactTable, call: &RunningCall, entry: Seq) {
-    if call.change == Change::Overwrites {
-        table.rows.retain(|row| call.key.as_ref().is_some_and(|key| *key != row.key));
+fn lose_effect(table: &mut FactTable, (key, change): (Option<&str>, Change), entry: Seq) {
+    if change == Change::Overwrites {
+        table.rows.retain(|row| key.is_some_and(|key| key != row.key));
         table.forgotten = table.forgotten.max(entry);
     }
     lose(table, entry);

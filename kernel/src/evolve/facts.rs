@@ -77,8 +77,7 @@ pub(super) fn ended(
     let output = payload(OUTPUT_REDACTED_ROLE).or(payload(OUTPUT_ROLE));
     let output = output.filter(|output| !is_stand_in(&output.content_type)).map(|output| output.bytes.as_slice());
     let extraction = extraction(&bundle, call, output.filter(|_| status == Completion::Success));
-    let Some(extraction) = extraction else { return ResultUsage::default() };
-    if extraction.has_clauses() {
+    if let Some(extraction) = extraction.as_ref().filter(|extraction| extraction.has_clauses()) {
         let ledger = progress(state);
         let (entry, now) = (Seq(ledger.size.0.saturating_sub(1)), ledger.time);
         let view = view_of(state, call, now);
@@ -93,11 +92,26 @@ pub(super) fn ended(
             time: now,
             until: Time(now.0.saturating_add(FACT_LIFE_MICROS)),
         };
-        let outcome =
-            fact_tables::CallOutcome { call: call.call_id(), status, reporter, extraction: &extraction, template };
+        let outcome = fact_tables::CallOutcome { call: call.call_id(), status, reporter, extraction, template };
         change(state, &call.tenant, &call.run_id, now, |record| fact_tables::end(record, &view, &outcome));
     }
-    extraction.usage()
+    if status != Completion::Unknown {
+        release(state, call);
+    }
+    extraction.map(|extraction| extraction.usage()).unwrap_or_default()
+}
+
+/// Stops waiting for a call whose tool has lost its clauses.
+fn release(state: &mut impl StateWrite, call: &OutstandingRecord) {
+    let known = state.named(StateKey::Facts, &call.tenant, &[&call.run_id]);
+    let Some(Record::Facts(known)) = known.as_deref() else { return };
+    let is_it = |running: &RunningCall| running.call == call.call_id();
+    if known.tables.iter().flat_map(|table| &table.running).any(is_it) {
+        let now = progress(state).time;
+        change(state, &call.tenant, &call.run_id, now, |record| {
+            record.tables.iter_mut().for_each(|table| table.running.retain(|running| !is_it(running)));
+        });
+    }
 }
 
 /// Keeps the user's words. The input of a run that another run has opened is that agent's prompt, and not the user's.

@@ -51,6 +51,8 @@ struct OpenCall {
     order: u64,
     user: &'static str,
     is_started: bool,
+    /// Whether it was reported as unknown before its tool has run.
+    has_timed_out: bool,
     /// Set when the tool has run: whether it had its effect, and its output.
     result: Option<(bool, String)>,
 }
@@ -98,18 +100,31 @@ fn play(source: &str, seed: u64) -> (World, Shop, bool) {
             let ticket =
                 request(&mut world, for_user(user, call(tool, &format!(r#"{{"id":{order},"amount":{AMOUNT}}}"#))));
             let is_allowed = ticket.decision.verdict == Verdict::Allow;
-            open.extend(is_allowed.then_some(OpenCall { ticket, tool, order, user, is_started: false, result: None }));
+            open.extend(is_allowed.then_some(OpenCall {
+                ticket,
+                tool,
+                order,
+                user,
+                is_started: false,
+                has_timed_out: false,
+                result: None,
+            }));
             continue;
         }
         let mut call = open.swap_remove(dice.below(open.len() as u64) as usize);
         match &call.result {
             None if !call.is_started && call.ticket.redeem(&mut world) != [Redeemed] => continue,
             None if !call.is_started => call.is_started = true,
+            None if call.tool != "cancel" && !call.has_timed_out && dice.below(8) == 0 => {
+                call.ticket.finish(&mut world, Completion::Unknown, "");
+                call.has_timed_out = true;
+            }
             None => call.result = Some(shop.run(&call, dice.below(5) > 0)),
             Some((has_effect, output)) => {
                 let known = if *has_effect { Completion::Success } else { Completion::Failure };
                 let output = if dice.below(8) == 0 { r#""done""# } else { output };
-                call.ticket.finish(&mut world, if dice.below(12) == 0 { Completion::Unknown } else { known }, output);
+                let is_lost = !call.has_timed_out && dice.below(12) == 0;
+                call.ticket.finish(&mut world, if is_lost { Completion::Unknown } else { known }, output);
                 continue;
             }
         }

@@ -359,6 +359,48 @@ fn a_write_without_a_value_overwrites_the_value_of_a_look_up() {
 }
 
 #[test]
+fn a_write_that_predates_its_clause_or_is_erased_while_it_runs_leaves_no_stale_row() {
+    for (is_erased, status) in [(false, Success), (false, Unknown), (true, Success), (true, Unknown)] {
+        let source = overwriting("args.id");
+        let plain = "form: short\ntools: [cancel]\nrules: [{decision: allow}]";
+        let mut world = world_at(13, if is_erased { &source } else { plain });
+        if is_erased {
+            look_up(&mut world, PENDING);
+        }
+        let write = start(&mut world, cancel());
+        match is_erased {
+            true => erase_all(&mut world, assent_kernel::event::INPUT_ROLE),
+            false => activate_source(&mut world, &source),
+        }
+        look_up(&mut world, PENDING);
+        assert_eq!(verdict(&mut world, cancel()) == Deny, is_erased, "while it runs");
+        write.finish(&mut world, status, CANCELLED);
+        assert_eq!(verdict(&mut world, cancel()), Deny, "{is_erased} {status:?}");
+        look_up(&mut world, PENDING);
+        assert_eq!(verdict(&mut world, cancel()), Allow, "{is_erased} {status:?}");
+    }
+}
+
+#[test]
+fn a_deny_list_is_unknown_until_a_write_that_timed_out_is_settled() {
+    for loses_clause in [false, true] {
+        let mut world = world_at(13, DENY_LIST);
+        let write = start(&mut world, for_user("ann", call("unblock", r#"{"to":"A"}"#)));
+        write.finish(&mut world, Unknown, "");
+        perform(&mut world, for_user("ann", call("list", "{}")), "[]");
+        world.through_snapshot();
+        assert_eq!(verdicts(&mut world), [Deny, Allow]);
+        if loses_clause {
+            activate_source(&mut world, &DENY_LIST.replace(", forget: [{fact: flagged, key: args.to}]", ""));
+        }
+        write.finish(&mut world, Failure, "");
+        perform(&mut world, for_user("ann", call("list", "{}")), "[]");
+        assert_eq!(verdicts(&mut world), [Allow, Allow], "{loses_clause}");
+        replays(&world);
+    }
+}
+
+#[test]
 fn a_slow_read_does_not_replace_a_write_that_is_unreadable_or_erased() {
     for (result, is_erased) in [(r#""done""#, false), (CANCELLED, true)] {
         let mut world = world_at(13, &overwriting("result.id"));
