@@ -199,6 +199,10 @@ async fn runtime_rules_and_kill_switches_are_drift_and_are_never_removed() {
     git.expect(set_runtime, 0, &[]).await;
     git.expect("kill-switch release --tenant one --agent b", 0, &[]).await;
     assert_eq!(git.expect(check, 0, &[]).await, "no changes\n");
+
+    git.write("../trial.yaml", "tenants: {one: {observe: true}}");
+    git.expect("apply -f trial.yaml", 0, &[]).await;
+    git.expect(check, 3, &["? one settings: policy is only observed"]).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

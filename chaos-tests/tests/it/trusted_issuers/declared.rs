@@ -83,6 +83,13 @@ async fn pruning_keeps_the_links_of_sign_ins_and_the_issuers_of_runtime_rules() 
         .unwrap();
         rig.assent("policy runtime r.yaml --environment prod").await;
     };
+    fs::write(real.dir().join("hidden.yaml"), "form: short\ntools: [t]\nrules: [{decision: allow}]").unwrap();
+    rig.assent("policy activate hidden.yaml --environment hidden").await;
+    for flags in ["", " --prune"] {
+        let output = apply("people", flags).await;
+        let cause = "cannot read whether it is named in the policy of hidden; declare that policy";
+        assert!(output.code == Some(1) && output.out.contains(cause), "{flags}: {}{}", output.out, output.err);
+    }
     set_rules("staff").await;
     for (flags, cause) in [
         (" --prune", "cannot read whether it is named in the runtime rules of prod"),

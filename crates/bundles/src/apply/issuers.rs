@@ -108,7 +108,8 @@ impl Issuer {
         let covers =
             |one: &str, other: &str| one.split_once('*').map_or(one == other, |(prefix, _)| other.starts_with(prefix));
         let is_shared = |own: &String| other.subjects.iter().any(|theirs| covers(own, theirs) || covers(theirs, own));
-        self.url == other.url && self.audience == other.audience && self.subjects.iter().any(is_shared)
+        let is_same_provider = self.url == other.url || self.previous_urls.contains(&other.url);
+        is_same_provider && self.audience == other.audience && self.subjects.iter().any(is_shared)
     }
 
     fn check(&self, name: &str) -> Result<(), Invalid> {
@@ -301,9 +302,9 @@ pub async fn plan(
         plan.request(item, v1::SetIssuerRequest { tenant, issuer: Some(terms), ..Default::default() });
     }
     let retired = current.values().filter(|terms| plan.prunes || references::is_renamed(terms, declared, &listed));
-    let retired: Vec<&str> = retired.map(|terms| terms.name.as_str()).collect();
+    let retired: Vec<&v1::Issuer> = retired.collect();
     if !retired.is_empty() {
-        references::check_retired(plan, scope, &retired, policies).await?;
+        references::check_retired(plan, scope, (&retired, declared), policies).await?;
     }
     for name in current.keys() {
         let request =

@@ -55,11 +55,11 @@ pub fn is_renamed(old: &v1::Issuer, declared: &BTreeMap<String, Issuer>, current
     !declared.contains_key(&old.name) && new.any(|(_, issuer)| issuer.overlaps(old))
 }
 
-/// Adds a conflict for each issuer of `retired` that rules outside the tenant's declared policies name.
+/// Adds a conflict for each issuer of `retired` that rules outside the tenant's declared policies name, or may name.
 pub async fn check_retired(
     plan: &mut Plan<'_>,
     scope: Scope<'_>,
-    retired: &[&str],
+    (retired, remaining): (&[&v1::Issuer], &BTreeMap<String, Issuer>),
     policies: Option<&BTreeMap<String, Policy>>,
 ) -> Result<(), ApplyError> {
     let (client, timeout) = (plan.ledger.client, plan.ledger.deadline().remaining());
@@ -70,7 +70,7 @@ pub async fn check_retired(
             ChangeKind::Runtime => RUNTIME,
             ChangeKind::Baseline => BASELINE,
             _ if policies.is_some_and(|declared| plan.prunes || declared.contains_key(&environment)) => continue,
-            _ => "policy",
+            _ => POLICY,
         };
         active.insert((layer, environment), change);
     }
@@ -94,17 +94,27 @@ pub async fn check_retired(
             Some(source) if layer == RUNTIME => (words_beside_issuer(&source), "named"),
             Some(source) => (&(plan.declared.find_issuers)(&source) | &in_rego(&source), "named"),
             // Runtime rules respond to an incident, and an operator cannot read them.
-            None if layer == RUNTIME => (retired.iter().map(|name| (*name).to_owned()).collect(), UNREADABLE),
-            None => continue,
+            None if layer == RUNTIME => (retired.iter().map(|old| old.name.clone()).collect(), UNREADABLE),
+            // A removal lifts a denial only if another issuer takes the tokens.
+            None => {
+                let taken = retired.iter().filter(|old| remaining.values().any(|other| other.overlaps(old)));
+                (taken.map(|old| old.name.clone()).collect(), UNREADABLE)
+            }
         };
-        for name in retired.iter().filter(|name| named.contains(**name)) {
-            let detail = format!("cannot be removed or renamed: {relation} in the {layer} of {environment}");
-            plan.conflict(scope.resource("issuer", name), detail);
+        let advice = match (relation, layer) {
+            (UNREADABLE, POLICY) => "; declare that policy in the files, or apply as the tenant's admin",
+            (UNREADABLE, BASELINE) => "; apply as an operator",
+            _ => "",
+        };
+        for old in retired.iter().filter(|old| named.contains(&old.name)) {
+            let detail = format!("cannot be removed or renamed: {relation} in the {layer} of {environment}{advice}");
+            plan.conflict(scope.resource("issuer", &old.name), detail);
         }
     }
     Ok(())
 }
 
+const POLICY: &str = "policy";
 const RUNTIME: &str = "runtime rules";
 const DECLARED: &str = "declared policy";
 const BASELINE: &str = "baseline";

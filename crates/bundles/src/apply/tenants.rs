@@ -193,6 +193,7 @@ async fn plan_settings(plan: &mut Plan<'_>, scope: Scope<'_>, tenant: &Tenant, c
         plan.request(resource.item(Action::Update, differences.join(", ")), request);
     }
     if current.observe && tenant.observe.is_none() {
-        plan.keep(resource, "policy is only observed; `observe: false` enforces it");
+        let detail = "policy is only observed; `observe: false` enforces it";
+        if tenant.policies.is_some() { plan.drift(resource, detail) } else { plan.keep(resource, detail) }
     }
 }
