@@ -74,6 +74,14 @@ impl<'b> Extraction<'b> {
         forget.map(move |clause| (&*clause.fact, clause.key.as_ref().and_then(key), Change::Forgets)).chain(remember)
     }
 
+    /// Whether the tool forgets a fact or, for any other change, remembers it.
+    pub(crate) fn has_clause(&self, fact: &str, change: Change) -> bool {
+        match change {
+            Change::Forgets => self.tool.facts.forget.iter().any(|clause| *clause.fact == *fact),
+            _ => self.remembering(fact).next().is_some(),
+        }
+    }
+
     /// Whether the call forgets one row of a fact, and it is unknown which.
     pub(crate) fn forgets_unknown_key(&self, fact: &str) -> bool {
         let clauses = self.tool.facts.forget.iter().filter(|clause| *clause.fact == *fact);

@@ -219,7 +219,7 @@ impl Knowledge {
             match (is_unknown, lookups.is_empty()) {
                 (false, true) => None,
                 (false, false) => Some(format!(
-                    "no look-up in this run has returned the `{fact}` that the call needs; if you have not yet, call {lookups} first"
+                    "no look-up in this run has returned the `{fact}` that the call needs; if you have not yet, or a call may have changed it since, call {lookups} first"
                 )),
                 (true, false) if self.view.lacks_listing(fact) && self.view.has_lost_rows(fact) => Some(format!(
                     "the list `{fact}` is incomplete, for example because its look-up failed, overlapped with another, was too large or did not fit the policy's `remember`; call {lookups} without arguments, and tell the user if that does not help"

@@ -27,7 +27,12 @@ pub(super) fn start(record: &mut FactsRecord, view: &FactView, fact: &str, call:
     let Some(definition) = view.definitions.get(fact) else { return };
     // Only the look-up of a list that no other tool adds to makes up for the calls before its definition.
     let is_late = |definition: &FactDefinition| definition.is_list && definition.time > view.opened;
-    record.tables.retain(|table| table.environment != view.environment || view.definitions.contains_key(&table.name));
+    // A rollback can define a fact again while a write is still open.
+    record.tables.retain(|table| {
+        table.environment != view.environment
+            || view.definitions.contains_key(&table.name)
+            || table.running.iter().any(|call| call.change != Change::Adds)
+    });
     for table in record.tables.iter_mut().filter(|table| table.environment == view.environment) {
         let Some(new) = view.definitions.get(&table.name).filter(|new| new.since != table.since) else { continue };
         // A write that is still running can make rows of the new definition untrue.
@@ -70,18 +75,19 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
         let is_tracked = table.running.iter().any(|call| call.call == outcome.call && call.change != Change::Forgets);
         let has_failed = outcome.status == Completion::Failure
             && outcome.extraction.remembering(&name).all(|clause| clause.trusts(outcome.reporter));
+        let overwrites = || writes.iter().filter(|(fact, _, change)| *fact == name && *change == Change::Overwrites);
         // A write that started before its clause, or was erased while it ran.
-        for (_, key, change) in writes.iter().filter(|(fact, ..)| *fact == name && !is_tracked && !has_failed) {
-            if *change == Change::Overwrites {
-                lose_effect(table, (key.as_deref(), *change), entry);
-            }
+        for (_, key, change) in overwrites().filter(|_| !is_tracked && !has_failed) {
+            lose_effect(table, (key.as_deref(), *change), entry);
         }
-        // A call with an unknown outcome can still take effect, so what it remembers stays unknown, and so does absence from a list
+        // A call with an unknown outcome can still take effect, so what it overwrites stays unknown, and so does absence from a list
         // that it changes. Other rows may be looked up again, because every error of a tool is such an outcome.
-        let changes_list = !is_list && view.definitions.get(&name).is_some_and(|definition| definition.is_list);
+        let definition = view.definitions.get(&name);
+        let changes_list = !is_list && definition.is_some_and(|definition| definition.is_list);
+        let holds = changes_list || (!is_tracked && (overwrites().next().is_some() || definition.is_none()));
         let is_over = |call: &mut RunningCall| {
             call.call == outcome.call
-                && (outcome.status != Completion::Unknown || (call.change == Change::Forgets && !changes_list))
+                && (outcome.status != Completion::Unknown || (call.change == Change::Forgets && !holds))
         };
         let ended: Vec<RunningCall> = table.running.extract_if(.., is_over).collect();
         let remembering: Vec<&RunningCall> = ended.iter().filter(|call| call.change != Change::Forgets).collect();
@@ -122,6 +128,15 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
         table.rows.retain(|row| !row.is_excluded || may_return(&table.running, &row.key));
     }
     evict(record, entry);
+}
+
+/// Ends a write in the tables that its tool no longer changes. What was looked up while it ran may be untrue.
+pub(super) fn release(record: &mut FactsRecord, is_orphan: impl Fn(&str, &RunningCall) -> bool, entry: Seq) {
+    for table in &mut record.tables {
+        for call in table.running.extract_if(.., |call| is_orphan(&table.name, call)).collect::<Vec<_>>() {
+            lose_effect(table, (call.key.as_deref(), Change::Overwrites), entry);
+        }
+    }
 }
 
 /// Makes every row unknown before a complete list replaces them, and removes and returns those of its end user.

@@ -17,7 +17,7 @@ use crate::event::{
 };
 use crate::facts::{FactView, is_stand_in};
 use crate::limits::{FACT_LIFE_MICROS, NAME_BYTES_MAX, USER_INPUT_BYTES_MAX};
-use crate::state::keys::facts::{FactDefinition, FactRow, ITEM_BYTES, RunningCall, UserMessage};
+use crate::state::keys::facts::{Change, FactDefinition, FactRow, ITEM_BYTES, RunningCall, UserMessage};
 use crate::state::keys::{FactDefinitionsRecord, FactsRecord, OutstandingRecord};
 use crate::state::{Record, StateKey, StateWrite};
 use crate::value::{Value, parse};
@@ -77,6 +77,9 @@ pub(super) fn ended(
     let output = payload(OUTPUT_REDACTED_ROLE).or(payload(OUTPUT_ROLE));
     let output = output.filter(|output| !is_stand_in(&output.content_type)).map(|output| output.bytes.as_slice());
     let extraction = extraction(&bundle, call, output.filter(|_| status == Completion::Success));
+    if status != Completion::Unknown {
+        release(state, call, extraction.as_ref());
+    }
     if let Some(extraction) = extraction.as_ref().filter(|extraction| extraction.has_clauses()) {
         let ledger = progress(state);
         let (entry, now) = (Seq(ledger.size.0.saturating_sub(1)), ledger.time);
@@ -95,22 +98,22 @@ pub(super) fn ended(
         let outcome = fact_tables::CallOutcome { call: call.call_id(), status, reporter, extraction, template };
         change(state, &call.tenant, &call.run_id, now, |record| fact_tables::end(record, &view, &outcome));
     }
-    if status != Completion::Unknown {
-        release(state, call);
-    }
     extraction.map(|extraction| extraction.usage()).unwrap_or_default()
 }
 
-/// Stops waiting for a call whose tool has lost its clauses.
-fn release(state: &mut impl StateWrite, call: &OutstandingRecord) {
+/// Ends a write in the tables for which its tool has lost its clauses since it started.
+fn release(state: &mut impl StateWrite, call: &OutstandingRecord, extraction: Option<&Extraction<'_>>) {
     let known = state.named(StateKey::Facts, &call.tenant, &[&call.run_id]);
     let Some(Record::Facts(known)) = known.as_deref() else { return };
-    let is_it = |running: &RunningCall| running.call == call.call_id();
-    if known.tables.iter().flat_map(|table| &table.running).any(is_it) {
-        let now = progress(state).time;
-        change(state, &call.tenant, &call.run_id, now, |record| {
-            record.tables.iter_mut().for_each(|table| table.running.retain(|running| !is_it(running)));
-        });
+    let is_orphan = |fact: &str, running: &RunningCall| {
+        running.call == call.call_id()
+            && running.change != Change::Adds
+            && !extraction.is_some_and(|extraction| extraction.has_clause(fact, running.change))
+    };
+    if known.tables.iter().any(|table| table.running.iter().any(|running| is_orphan(&table.name, running))) {
+        let ledger = progress(state);
+        let (entry, now) = (Seq(ledger.size.0.saturating_sub(1)), ledger.time);
+        change(state, &call.tenant, &call.run_id, now, |record| fact_tables::release(record, is_orphan, entry));
     }
 }
 

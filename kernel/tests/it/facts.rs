@@ -88,7 +88,7 @@ fn a_missing_fact_names_its_look_up_and_is_no_strike() {
     let told = detail(&mut world, cancel());
     assert_eq!(
         told,
-        "missing fact: no look-up in this run has returned the `order` that the call needs; if you have not yet, call `get_order` first"
+        "missing fact: no look-up in this run has returned the `order` that the call needs; if you have not yet, or a call may have changed it since, call `get_order` first"
     );
     assert!(detail(&mut world, call("close_account", r#"{"id":"c1"}"#)).contains("call `sign_in` first"));
     assert_eq!(codes(&mut world, refund(500)), [FactMissing]);

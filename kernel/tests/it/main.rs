@@ -60,6 +60,7 @@ mod erasable_conditions;
 mod every_command;
 mod execution;
 mod facts;
+mod facts_lists;
 mod facts_model;
 mod facts_outdated;
 mod facts_traps;
