@@ -42,6 +42,22 @@ async fn an_applied_issuer_gives_its_roles_and_a_repetition_keeps_its_credential
         assert_eq!((plan.contains("planned"), plan.contains("names the issuer k8s")), (true, is_refused), "{plan}");
     }
 
+    // Of two issuers for the same tokens, the first by name applies.
+    let terms = format!("{{url: '{url}', audience: assent, subjects: ['*']}}");
+    let apart = terms.replace("subjects:", "required_claims: {/kubernetes.io/namespace: [dev]}, subjects:");
+    for (issuers, names, cause) in [
+        (format!("later: {apart}"), "later", " 0 conflicts"),
+        (format!("later: {terms}"), "later", "the unlisted issuer k8s takes first"),
+        (format!("first: {terms}, k8s: {terms}"), "k8s", "k8s: cannot lose tokens to first"),
+        (format!("first: {terms}, k8s: {terms}"), "[first, k8s]", " 0 conflicts"),
+    ] {
+        fs::write(real.dir().join("named.yaml"), policy.replace("k8s", names)).unwrap();
+        let files = format!("tenants: {{{TENANT}: {{policies: {{prod: named.yaml}}, issuers: {{{issuers}}}}}}}");
+        fs::write(real.dir().join("other.yaml"), files).unwrap();
+        let plan = assent(real, "apply -f other.yaml --dry-run").await.out;
+        assert!(plan.contains(cause), "{plan}");
+    }
+
     assert!(apply("{}", "").await.contains("issuer k8s: not in the files"));
     assert!(apply("{}", " --prune").await.contains("issuer k8s: stop trusting it"));
     assert_eq!(assent(real, "--token-file pod.token credential list").await.code, Some(1));

@@ -14,7 +14,7 @@ use crate::history::{self, ChangeKind};
 /// Returns the issuers that a policy's source names.
 pub type FindIssuers = fn(&[u8]) -> BTreeSet<String>;
 
-/// Adds a conflict for each declared policy that names an issuer which its tenant will not have.
+/// Adds a conflict for each declared policy that names an issuer which its tenant will not have, or whose tokens an unlisted one takes.
 pub async fn check_policies(
     plan: &mut Plan<'_>,
     scope: Scope<'_>,
@@ -22,29 +22,32 @@ pub async fn check_policies(
     declared: Option<&BTreeMap<String, Issuer>>,
 ) -> Result<(), ApplyError> {
     let find = plan.declared.find_issuers;
-    let named = policies
-        .iter()
-        .flat_map(|(environment, policy)| find(&policy.source).into_iter().map(move |name| (environment, name)));
-    let mut missing: Vec<_> =
-        named.filter(|(_, name)| declared.is_none_or(|issuers| !issuers.contains_key(name))).collect();
+    let named: Vec<_> = policies.iter().map(|(environment, policy)| (environment, find(&policy.source))).collect();
     let keeps_unlisted = scope.exists && (declared.is_none() || !plan.prunes);
-    if keeps_unlisted && !missing.is_empty() {
+    let mut listed = Vec::new();
+    if keeps_unlisted && named.iter().any(|(_, names)| !names.is_empty()) {
         match plan.ledger.client.all_issuers(scope.list_request(), plan.ledger.deadline).await {
             // A monitor's dry run cannot list them.
             Err(ClientError::Refused { code, .. }) if code == "FORBIDDEN" => return Ok(()),
-            listed => {
-                let listed = listed?;
-                let is_replaced =
-                    |issuer: &v1::Issuer| declared.is_some_and(|declared| is_renamed(issuer, declared, &listed));
-                missing.retain(|(_, name)| listed.iter().all(|issuer| issuer.name != *name || is_replaced(issuer)));
-            }
+            found => listed = found?,
         }
     }
-    for (environment, name) in missing {
-        plan.conflict(
-            scope.resource("policy", environment),
-            format!("names the issuer {name}, which the tenant will not have"),
-        );
+    let terms_of = |name: &str| declared.and_then(|issuers| issuers.get(name));
+    let is_replaced = |old: &v1::Issuer| declared.is_some_and(|declared| is_renamed(old, declared, &listed));
+    for (environment, names) in &named {
+        for name in names {
+            let detail = match terms_of(name) {
+                Some(terms) => {
+                    let mut kept =
+                        listed.iter().filter(|old| terms_of(&old.name).is_none() && !names.contains(&old.name));
+                    let Some(first) = kept.find(|old| old.name < *name && terms.competes_with(old)) else { continue };
+                    format!("whose tokens the unlisted issuer {} takes first; add --prune, or name both", first.name)
+                }
+                None if listed.iter().any(|old| old.name == *name && !is_replaced(old)) => continue,
+                None => "which the tenant will not have; declare it, or correct the rule".to_owned(),
+            };
+            plan.conflict(scope.resource("policy", environment), format!("names the issuer {name}, {detail}"));
+        }
     }
     Ok(())
 }
@@ -55,11 +58,20 @@ pub fn is_renamed(old: &v1::Issuer, declared: &BTreeMap<String, Issuer>, current
     !declared.contains_key(&old.name) && new.any(|(_, issuer)| issuer.overlaps(old))
 }
 
-/// Adds a conflict for each issuer of `retired` that rules outside the tenant's declared policies name, or may name.
-pub async fn check_retired(
+/// An issuer that loses tokens by a plan.
+pub struct Loss<'a> {
+    pub issuer: &'a str,
+    /// Whether it is removed or renamed, so that no rule may name it any more.
+    pub is_retired: bool,
+    /// The issuers that may get its tokens.
+    pub heirs: Vec<&'a str>,
+}
+
+/// Adds a conflict for each issuer whose loss may lift a rule of the tenant or the baseline.
+pub async fn check_losses(
     plan: &mut Plan<'_>,
     scope: Scope<'_>,
-    (retired, remaining): (&[&v1::Issuer], &BTreeMap<String, Issuer>),
+    losses: &[Loss<'_>],
     policies: Option<&BTreeMap<String, Policy>>,
 ) -> Result<(), ApplyError> {
     let (client, timeout) = (plan.ledger.client, plan.ledger.deadline().remaining());
@@ -86,29 +98,40 @@ pub async fn check_retired(
     let declared = policies.into_iter().flatten();
     sources
         .extend(declared.map(|(environment, policy)| ((DECLARED, environment.clone()), Some(policy.source.clone()))));
+    let find = plan.declared.find_issuers;
     for ((layer, environment), source) in sources {
-        let (named, relation) = match source {
-            // `check_policies` reports their rules.
-            Some(source) if layer == DECLARED => (in_rego(&source), "named"),
-            // They compile only with their policy, so every word counts.
-            Some(source) if layer == RUNTIME => (words_beside_issuer(&source), "named"),
-            Some(source) => (&(plan.declared.find_issuers)(&source) | &in_rego(&source), "named"),
-            // Runtime rules respond to an incident, and an operator cannot read them.
-            None if layer == RUNTIME => (retired.iter().map(|old| old.name.clone()).collect(), UNREADABLE),
-            // A removal lifts a denial only if another issuer takes the tokens.
-            None => {
-                let taken = retired.iter().filter(|old| remaining.values().any(|other| other.overlaps(old)));
-                (taken.map(|old| old.name.clone()).collect(), UNREADABLE)
+        let place = format!("the {layer} of {environment}");
+        for Loss { issuer, is_retired, heirs } in losses {
+            let resource = scope.resource("issuer", issuer);
+            let change = match heirs.as_slice() {
+                _ if *is_retired => "be removed or renamed".to_owned(),
+                heirs => format!("lose tokens to {}", heirs.join(", ")),
+            };
+            let Some(source) = &source else {
+                let cause = format!("this credential cannot read whether it is named in {place}");
+                let advice = match layer {
+                    POLICY => "declare that policy in the files, or check it and use `assent issuer`",
+                    _ => "have that checked, and use `assent issuer`",
+                };
+                // A removal lifts a denial only if another issuer takes the tokens. Runtime rules respond to an incident.
+                if !is_retired || (heirs.is_empty() && layer != RUNTIME) {
+                    plan.keep(resource, format!("will {change}, and {cause}"));
+                } else {
+                    plan.conflict(resource, format!("cannot {change}: {cause}; {advice}"));
+                }
+                continue;
+            };
+            let named = match layer {
+                // `check_policies` reports their rules.
+                DECLARED if *is_retired => in_rego(source),
+                // They compile only with their policy, so every word counts.
+                RUNTIME => words_beside_issuer(source),
+                _ => &find(source) | &in_rego(source),
+            };
+            if named.contains(*issuer) && (*is_retired || heirs.iter().any(|heir| !named.contains(*heir))) {
+                let advice = if *is_retired { "change that rule first" } else { "name all of them there" };
+                plan.conflict(resource, format!("cannot {change}: named in {place}; {advice}"));
             }
-        };
-        let advice = match (relation, layer) {
-            (UNREADABLE, POLICY) => "; declare that policy in the files, or apply as the tenant's admin",
-            (UNREADABLE, BASELINE) => "; apply as an operator",
-            _ => "",
-        };
-        for old in retired.iter().filter(|old| named.contains(&old.name)) {
-            let detail = format!("cannot be removed or renamed: {relation} in the {layer} of {environment}{advice}");
-            plan.conflict(scope.resource("issuer", &old.name), detail);
         }
     }
     Ok(())
@@ -118,7 +141,6 @@ const POLICY: &str = "policy";
 const RUNTIME: &str = "runtime rules";
 const DECLARED: &str = "declared policy";
 const BASELINE: &str = "baseline";
-const UNREADABLE: &str = "this credential cannot read whether it is named";
 
 fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| !c.is_ascii_alphanumeric() && !"._:/@#-".contains(c))
