@@ -41,7 +41,7 @@ pub async fn check_policies(
                     let mut kept =
                         listed.iter().filter(|old| terms_of(&old.name).is_none() && !names.contains(&old.name));
                     let Some(first) = kept.find(|old| old.name < *name && terms.competes_with(old)) else { continue };
-                    format!("whose tokens the unlisted issuer {} takes first; add --prune, or name both", first.name)
+                    format!("whose tokens the unlisted issuer {} takes first; add --prune, or list it", first.name)
                 }
                 None if listed.iter().any(|old| old.name == *name && !is_replaced(old)) => continue,
                 None => "which the tenant will not have; declare it, or correct the rule".to_owned(),
