@@ -130,7 +130,7 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
     evict(record, entry);
 }
 
-/// Ends a write in the tables that its tool no longer changes. What was looked up while it ran may be untrue.
+/// Ends a write in the tables for which its tool has no clause, and drops the rows that it may have changed.
 pub(super) fn release(record: &mut FactsRecord, is_orphan: impl Fn(&str, &RunningCall) -> bool, entry: Seq) {
     for table in &mut record.tables {
         for call in table.running.extract_if(.., |call| is_orphan(&table.name, call)).collect::<Vec<_>>() {
