@@ -21,7 +21,7 @@ tools:
     cost: {tokens: 1}
     usage: {tokens: result.tokens}
     remember: [{fact: paid, key: args.path, value: {amount: args.amount}, keep: first}]
-    forget: [{fact: paid}]
+    forget: [{fact: paid, on_unknown: hold}]
   - {name: ask, class: model, action: ask, usage: reported}
 user_input: {recorded_by: host}
 principals:

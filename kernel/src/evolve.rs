@@ -22,6 +22,7 @@ mod ledger;
 mod memory;
 mod message;
 pub(crate) mod offboarding;
+mod open_calls;
 mod orchestration;
 mod pending_calls;
 pub(crate) mod people;

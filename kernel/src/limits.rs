@@ -117,6 +117,10 @@ pub const FACT_BYTES_MAX: usize = 64 << 10;
 pub const FACT_KEY_BYTES_MAX: usize = 256;
 /// Most clauses of a run's calls that wait for an outcome.
 pub const RUNNING_FACT_CALLS_MAX: usize = 256;
+/// Most open calls of a run that a newly defined fact can take into account.
+pub const INDEXED_CALLS_MAX: usize = 256;
+/// Most of those whose arguments one command reads. Each of the others may change any row.
+pub(crate) const ADOPTED_ARGUMENTS_MAX: usize = 16;
 /// Most keys that one result notes as excluded for look-ups that are still running. With more, their whole results are outdated.
 pub(crate) const EXCLUDED_ROWS_MAX: usize = 32;
 /// Most rows that a decision lists as relied on. Beyond that it relies on whole tables.

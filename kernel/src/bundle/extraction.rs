@@ -65,13 +65,30 @@ impl<'b> Extraction<'b> {
         let key = |key: &Cel| self.key_of_arguments(key);
         let remember = self.tool.facts.remember.iter().map(move |clause| {
             let key = clause.key.as_ref().map_or(Some(String::new()), key);
-            let has_values = self.facts.tables.get(&clause.fact).is_some_and(|fact| fact.has_values);
-            let overwrites =
-                (has_values || clause.when.is_some()) && !clause.keeps_first && !clause.is_lookup(self.tool);
-            (&*clause.fact, key, if overwrites { Change::Overwrites } else { Change::Adds })
+            (&*clause.fact, key, self.change_of(clause))
         });
         let forget = self.tool.facts.forget.iter();
         forget.map(move |clause| (&*clause.fact, clause.key.as_ref().and_then(key), Change::Forgets)).chain(remember)
+    }
+
+    /// The same without the keys.
+    pub(crate) fn changes(&self) -> impl Iterator<Item = (&str, Change)> {
+        let remember = self.tool.facts.remember.iter().map(|clause| (&*clause.fact, self.change_of(clause)));
+        self.tool.facts.forget.iter().map(|clause| (&*clause.fact, Change::Forgets)).chain(remember)
+    }
+
+    fn change_of(&self, clause: &Remember) -> Change {
+        let has_values = self.facts.tables.get(&clause.fact).is_some_and(|fact| fact.has_values);
+        let overwrites = (has_values || clause.when.is_some()) && !clause.keeps_first && !clause.is_lookup(self.tool);
+        if overwrites { Change::Overwrites } else { Change::Adds }
+    }
+
+    /// Whether an open call that makes this change can make the result of a newer look-up untrue.
+    pub(crate) fn holds(&self, fact: &str, change: Change, has_unknown_outcome: bool) -> bool {
+        let mut clauses = self.tool.facts.forget.iter().filter(|clause| *clause.fact == *fact).peekable();
+        let is_released = has_unknown_outcome && clauses.peek().is_some() && clauses.all(|clause| clause.releases);
+        let only_reads = self.replaces(fact) || self.tool.only_reads();
+        change == Change::Overwrites || (change == Change::Forgets && !only_reads && !is_released)
     }
 
     /// Whether the tool forgets a fact or, for any other change, remembers it.

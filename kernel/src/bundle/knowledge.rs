@@ -216,6 +216,8 @@ impl Knowledge {
             let sources = bundle.facts.tables.get(fact.as_str()).into_iter().flat_map(|table| &table.sources);
             let lookups = sources.filter(|name| **name != tool.name).take(LOOKUPS_SHOWN_MAX);
             let lookups = words::list(lookups.map(|name| format!("`{name}`"))).replace(", ", " or ");
+            let writes = words::list(self.view.open_writes(fact).into_iter().take(LOOKUPS_SHOWN_MAX).map(str::to_owned));
+            let settle = format!("tell the user that an admin has to settle the earlier calls without a known outcome; the latest: {writes}");
             match (is_unknown, lookups.is_empty()) {
                 (false, true) => None,
                 (false, false) => Some(format!(
@@ -227,6 +229,10 @@ impl Knowledge {
                 (true, false) if self.view.lacks_listing(fact) => {
                     Some(format!("the call needs a recent and complete list `{fact}`; call {lookups} without arguments"))
                 }
+                (true, false) if !writes.is_empty() => Some(format!(
+                    "`{fact}` is not known for this call; wait for running calls, then call {lookups}. If that does not help, {settle}"
+                )),
+                (true, true) if !writes.is_empty() => Some(format!("`{fact}` is not known; wait for running calls, or {settle}")),
                 (true, false) if !self.view.has_all_rows(fact) => Some(format!(
                     "`{fact}` is incomplete in this run, for example because a result was too large or did not fit the policy's `remember`; call {lookups}, and tell the user if that does not help"
                 )),

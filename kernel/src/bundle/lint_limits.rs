@@ -28,6 +28,7 @@ pub(super) fn lint(bundle: &CompiledBundle, d: &mut Diagnostics) {
     }
     writable_facts(bundle, d);
     optional_deny_lists(bundle, d);
+    assumed_lookups(bundle, d);
 }
 
 fn uncharged(bundle: &CompiledBundle, budget: &Budget, d: &mut Diagnostics) {
@@ -88,6 +89,22 @@ fn optional_deny_lists(bundle: &CompiledBundle, d: &mut Diagnostics) {
             if selects && !bundle.facts.tables.get(fact).is_some_and(|known| known.is_list) {
                 let message = format!(
                     "a rule lets a call pass if `{fact}` has no row for it, which is so if the agent never calls `{name}`; for a deny list, give `{name}` `category: read` and `forget: [{{fact: {fact}}}]`, or remember a flag as `value` and test that"
+                );
+                d.lint(clause.at, LintKind::CallerControlled, message);
+            }
+        }
+    }
+}
+
+/// A write that passes as a look-up holds no row, so an agent can act on the old value while the write runs.
+fn assumed_lookups(bundle: &CompiledBundle, d: &mut Diagnostics) {
+    let is_named_as_read = |tool: &Tool| words(&tool.name).iter().any(|word| READ_VERBS.contains(&&**word));
+    for tool in bundle.tools().filter(|tool| tool.category().is_none() && !is_named_as_read(tool)) {
+        for clause in tool.facts.remember.iter().filter(|clause| clause.is_lookup(tool) && !clause.keeps_first) {
+            let (name, fact) = (&tool.name, &clause.fact);
+            if bundle.facts.tables.get(fact).is_some_and(|known| known.has_values && known.sources.len() > 1) {
+                let message = format!(
+                    "`{name}` has no `category`, so it counts as a look-up of `{fact}`, and the old value stays in use while it runs; give it `category: read`, or the category of a write"
                 );
                 d.lint(clause.at, LintKind::CallerControlled, message);
             }

@@ -71,6 +71,8 @@ pub(super) struct Forget {
     pub(super) fact: Arc<str>,
     /// `None` forgets every row.
     pub(super) key: Option<Cel>,
+    /// Whether the row can be looked up again after an unknown outcome.
+    pub(super) releases: bool,
     written: Vec<u8>,
 }
 
@@ -185,12 +187,14 @@ impl Remember {
 
 impl Forget {
     fn read(node: &Node, patterns: &mut Patterns, d: &mut Diagnostics) -> Option<Forget> {
-        let fields = Fields::open(node, "an item of `forget`", &["fact", "key"], &[], d)?;
+        let fields = Fields::open(node, "an item of `forget`", &["fact", "key", "on_unknown"], &[], d)?;
         let fact = fields.required("fact", d).and_then(|node| read_name(node, d));
         let key = fields
             .get("key")
             .and_then(|node| Cel::read_expression(node, ("key", Reading::Arguments, Type::Any), patterns, d));
-        Some(Forget { at: node.at, fact: fact?, key, written: super::diff::bytes(node, false) })
+        let on_unknown = fields.get("on_unknown").and_then(|node| one_of(node, "on_unknown", &["hold", "release"], d));
+        let releases = on_unknown == Some("release");
+        Some(Forget { at: node.at, fact: fact?, key, releases, written: super::diff::bytes(node, false) })
     }
 }
 
@@ -325,7 +329,10 @@ impl BundleFacts {
 
 impl Definition {
     fn include(&mut self, kind: &[u8], tool: &Tool, clause: &[u8]) {
-        self.digest = sha256(&[b"assent fact/1\n", &self.digest.0, kind, b"\n", tool.name.as_bytes(), b"\n", clause]);
+        // The category determines whether a running call holds rows.
+        let access = [tool.category().map_or(0, |_| 1 + u8::from(tool.only_reads()))];
+        let name = tool.name.as_bytes();
+        self.digest = sha256(&[b"assent fact/1\n", &self.digest.0, &access, kind, b"\n", name, b"\n", clause]);
     }
 }
 
@@ -349,6 +356,10 @@ impl CompiledBundle {
 }
 
 impl Tool {
+    pub(super) fn only_reads(&self) -> bool {
+        self.category().is_some_and(|category| category == "read")
+    }
+
     /// Whether it is a look-up that forgets every row of a fact with keys, and remembers new ones.
     pub(super) fn replaces(&self, fact: &str) -> bool {
         self.facts

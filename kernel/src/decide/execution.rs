@@ -21,7 +21,7 @@ use crate::limits::{CHAIN_MAX, SUSPENDED_CALLS_MAX, SUSPENSIONS_MAX};
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
 use crate::rules::{Rules, version_in_force};
-use crate::state::keys::{Lapse, OutstandingRecord, RestoredRecord, RunMode, SuspendedCallsRecord};
+use crate::state::keys::{Lapse, OpenCallsRecord, OutstandingRecord, RestoredRecord, RunMode};
 use crate::state::{Record, StateKey, StateRead};
 use crate::terms::issuer::is_exchanged_by;
 use crate::verdict::Verdict;
@@ -296,7 +296,7 @@ fn not_suspendable<S: StateRead>(
         return Some(ReasonCode::SubjectMismatch);
     }
     let is_full = found.progress.suspensions >= SUSPENSIONS_MAX
-        || SuspendedCallsRecord::of(ctx.state, &found.tenant, &found.run_id).calls.len() >= SUSPENDED_CALLS_MAX;
+        || OpenCallsRecord::of(ctx.state, &found.tenant, &found.run_id).suspended.len() >= SUSPENDED_CALLS_MAX;
     is_full.then_some(ReasonCode::RateExceeded)
 }
 

@@ -15,7 +15,7 @@ use crate::limits::IMPLICIT_RUN_IDLE_MICROS;
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
 use crate::stamp::Purpose;
-use crate::state::keys::RunRecord;
+use crate::state::keys::{OpenCallsRecord, RunRecord};
 use crate::state::{Record, StateKey, StateRead};
 
 /// Opens a run.
@@ -165,7 +165,7 @@ fn implicit<S: StateRead>(
     let known = ctx.state.get(&StateKey::ImplicitRun(tenant.clone(), subject.to_owned()));
     if let Some(Record::ImplicitRun(known)) = known.as_deref() {
         let idle = ctx.now.0.saturating_sub(known.last.0) > IMPLICIT_RUN_IDLE_MICROS;
-        let has_suspended = || ctx.state.named(StateKey::SuspendedCalls, tenant, &[&known.run_id]).is_some();
+        let has_suspended = || !OpenCallsRecord::of(ctx.state, tenant, &known.run_id).suspended.is_empty();
         if !idle || approvals::wait_in(ctx, tenant, subject, &known.run_id) || has_suspended() {
             return known.run_id.clone();
         }

@@ -4,7 +4,7 @@ use assent_ledger::ids::{Seq, TenantId, Time};
 
 use super::budgets::Charged;
 use super::entry::EntryFacts;
-use super::{budgets, counters, facts, grants, standing, sums, suspension, tally};
+use super::{budgets, counters, facts, grants, open_calls, standing, sums, suspension, tally};
 use crate::charge::{Unit, rego_rate_key};
 use crate::command::Completion;
 use crate::decide::digest_of_effect;
@@ -101,6 +101,7 @@ pub(super) fn requested(state: &mut impl StateWrite, at: &EntryFacts, tenant: &T
         }
     });
     if record.progress.suspensions == 0 {
+        open_calls::started(state, body.decision, &record);
         facts::started(state, at, body.decision, &record);
     }
     suspension::unlist(state, body.decision, &record);
@@ -157,6 +158,7 @@ pub(super) fn responded(state: &mut impl StateWrite, at: &EntryFacts, event: &Ev
             run.counters.add_one("failed");
         }
     });
+    open_calls::ended(state, body.decision, &record);
     state.delete(StateKey::Outstanding(body.decision.0));
 }
 
@@ -173,6 +175,7 @@ pub(crate) fn end_unredeemed(state: &mut impl StateWrite, tenant: &TenantId, dec
     if has_started {
         facts::ended(state, &record, None);
         suspension::unlist(state, decision, &record);
+        open_calls::ended(state, decision, &record);
         change_run(state, tenant, &record.run_id, |run| run.open_intents = run.open_intents.saturating_sub(1));
     }
     if has_started || RestoredRecord::voids(state, decision) {

@@ -22,43 +22,64 @@ pub(super) struct CallOutcome<'a> {
     pub(super) template: FactRow,
 }
 
-/// Notes a call that will change a fact.
-pub(super) fn start(record: &mut FactsRecord, view: &FactView, fact: &str, call: RunningCall, entry: Seq) {
-    let Some(definition) = view.definitions.get(fact) else { return };
+/// Empties the tables whose facts were defined anew, creates the missing ones of `facts`, and returns the names of both.
+pub(super) fn prepare<'a>(
+    record: &mut FactsRecord,
+    view: &FactView,
+    facts: impl Iterator<Item = &'a str>,
+) -> BTreeSet<String> {
     // Only the look-up of a list that no other tool adds to makes up for the calls before its definition.
     let is_late = |definition: &FactDefinition| definition.is_list && definition.time > view.opened;
-    // A rollback can define a fact again while a write is still open.
-    record.tables.retain(|table| {
-        table.environment != view.environment
-            || view.definitions.contains_key(&table.name)
-            || table.running.iter().any(|call| call.change != Change::Adds)
-    });
+    record.tables.retain(|table| table.environment != view.environment || view.definitions.contains_key(&table.name));
+    let mut names = BTreeSet::new();
     for table in record.tables.iter_mut().filter(|table| table.environment == view.environment) {
         let Some(new) = view.definitions.get(&table.name).filter(|new| new.since != table.since) else { continue };
-        // A write that is still running can make rows of the new definition untrue.
+        // A write that is still running can make rows of the new definition untrue, even if its tool has lost its clauses.
         table.running.retain(|call| call.change != Change::Adds);
         (table.since, table.rows, table.is_incomplete) = (new.since, Vec::new(), is_late(new));
         table.listing = None;
+        names.insert(table.name.clone());
     }
-    let is_it = |table: &FactTable| table.name == fact && table.environment == view.environment;
-    if !record.tables.iter().any(is_it) {
+    for fact in facts {
+        let Some(definition) = view.definitions.get(fact).filter(|_| table_of(record, view, fact).is_none()) else {
+            continue;
+        };
         if record.tables.len() >= RUN_FACT_TABLES_MAX {
             record.lacks_tables = true;
-            return;
+            continue;
         }
         let (environment, name) = (view.environment.clone(), fact.to_owned());
         let (since, is_incomplete) = (definition.since, is_late(definition));
         record.tables.push(FactTable { environment, name, since, is_incomplete, ..FactTable::default() });
+        names.insert(fact.to_owned());
     }
-    let running: usize = record.tables.iter().map(|table| table.running.len()).sum();
-    let Some(table) = record.tables.iter_mut().find(|table| is_it(table)) else { return };
-    if running < RUNNING_FACT_CALLS_MAX {
-        return table.running.push(call);
+    names
+}
+
+fn table_of<'r>(record: &'r mut FactsRecord, view: &FactView, fact: &str) -> Option<&'r mut FactTable> {
+    record.tables.iter_mut().find(|table| table.name == fact && table.environment == view.environment)
+}
+
+/// Notes a call that will change a fact.
+pub(super) fn start(record: &mut FactsRecord, view: &FactView, fact: &str, call: RunningCall, entry: Seq) {
+    let has_space = record.tables.iter().map(|table| table.running.len()).sum::<usize>() < RUNNING_FACT_CALLS_MAX;
+    match table_of(record, view, fact) {
+        Some(table) if has_space => table.running.push(call),
+        Some(table) if call.change == Change::Adds => lose(table, entry),
+        _ => abandon(record, view, fact, entry),
     }
-    lose(table, entry);
-    if call.change != Change::Adds {
-        // The end of this call will go unnoticed, so no later result is known to be newer.
+}
+
+/// Removes what a table has noted about a running call.
+pub(super) fn untrack(record: &mut FactsRecord, view: &FactView, fact: &str, call: &str) {
+    table_of(record, view, fact).into_iter().for_each(|table| table.running.retain(|running| running.call != call));
+}
+
+/// The end of a write will go unnoticed, so no later result is known to be newer.
+pub(super) fn abandon(record: &mut FactsRecord, view: &FactView, fact: &str, entry: Seq) {
+    if let Some(table) = table_of(record, view, fact) {
         (table.rows, table.forgotten) = (Vec::new(), Seq(u64::MAX));
+        lose(table, entry);
     }
 }
 
@@ -80,11 +101,9 @@ pub(super) fn end(record: &mut FactsRecord, view: &FactView, outcome: &CallOutco
         for (_, key, change) in overwrites().filter(|_| !is_tracked && !has_failed) {
             lose_effect(table, (key.as_deref(), *change), entry);
         }
-        // A call with an unknown outcome can still take effect, so what it overwrites stays unknown, and so does absence from a list
-        // that it changes. Other rows may be looked up again, because every error of a tool is such an outcome.
-        let definition = view.definitions.get(&name);
-        let changes_list = !is_list && definition.is_some_and(|definition| definition.is_list);
-        let holds = changes_list || (!is_tracked && (overwrites().next().is_some() || definition.is_none()));
+        // A call with an unknown outcome can still take effect. An erased write that overwrites is noted as one that forgets.
+        let holds =
+            outcome.extraction.holds(&name, Change::Forgets, true) || (!is_tracked && overwrites().next().is_some());
         let is_over = |call: &mut RunningCall| {
             call.call == outcome.call
                 && (outcome.status != Completion::Unknown || (call.change == Change::Forgets && !holds))

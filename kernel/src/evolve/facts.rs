@@ -2,12 +2,13 @@
 //!
 //! Whatever cannot be stored or read marks its table as incomplete. An outcome is never refused for the sake of a fact.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use assent_ledger::ids::{Seq, TenantId, Time};
 
 use super::entry::EntryFacts;
-use super::{derived, fact_tables, scoped};
+use super::{derived, fact_tables, open_calls, scoped};
 use crate::bundle::{CompiledBundle, Extraction, ResultUsage};
 use crate::command::Completion;
 use crate::decide::{active_bundle, progress};
@@ -16,7 +17,7 @@ use crate::event::{
     STEP_ROLE, ToolResponse,
 };
 use crate::facts::{FactView, is_stand_in};
-use crate::limits::{FACT_LIFE_MICROS, NAME_BYTES_MAX, USER_INPUT_BYTES_MAX};
+use crate::limits::{ADOPTED_ARGUMENTS_MAX, FACT_LIFE_MICROS, NAME_BYTES_MAX, USER_INPUT_BYTES_MAX};
 use crate::state::keys::facts::{Change, FactDefinition, FactRow, ITEM_BYTES, RunningCall, UserMessage};
 use crate::state::keys::{FactDefinitionsRecord, FactsRecord, OutstandingRecord};
 use crate::state::{Record, StateKey, StateWrite};
@@ -47,14 +48,99 @@ pub(super) fn bundle_activated(
 /// A call is redeemed for the first time. Until its outcome is known, the rows that it may change are unknown.
 pub(super) fn started(state: &mut impl StateWrite, at: &EntryFacts, decision: Seq, call: &OutstandingRecord) {
     let Some(bundle) = bundle_of(state, call) else { return };
-    let Some(extraction) = extraction(&bundle, call, None).filter(Extraction::has_clauses) else { return };
+    let Some(extraction) = extraction(&bundle, call, None) else {
+        let view = view_of(state, call, at.time);
+        if view.definitions.values().any(|definition| definition.since > decision) {
+            change(state, &call.tenant, &call.run_id, at.time, |record, _| {
+                hold_renamed(record, &view, view.definitions.keys(), (decision, call), at.seq);
+            });
+        }
+        return;
+    };
+    if !extraction.has_clauses() {
+        return;
+    }
     let view = view_of(state, call, at.time);
-    change(state, &call.tenant, &call.run_id, at.time, |record| {
-        for (fact, key, change) in extraction.targets() {
+    change(state, &call.tenant, &call.run_id, at.time, |record, state| {
+        let targets: Vec<_> = extraction.targets().collect();
+        let mut new = fact_tables::prepare(record, &view, targets.iter().map(|(fact, ..)| *fact));
+        new.retain(|fact| view.definitions.get(fact).is_some_and(|definition| definition.time >= view.opened));
+        if !new.is_empty() {
+            adopt(state, record, (&bundle, &view), (decision, call), (&new, at.seq));
+        }
+        for (fact, key, change) in targets {
             let running = RunningCall { call: call.call_id().to_owned(), decision, started: at.time, key, change };
             fact_tables::start(record, &view, fact, running, at.seq);
         }
     });
+}
+
+/// Notes the run's open writes in the `new` tables of facts that are newer than the run, as if they had started under the present clauses.
+fn adopt(
+    state: &impl StateWrite,
+    record: &mut FactsRecord,
+    (bundle, view): (&CompiledBundle, &FactView),
+    (own, call): (Seq, &OutstandingRecord),
+    (new, entry): (&BTreeSet<String>, Seq),
+) {
+    let (decisions, are_all) = open_calls::beside(state, call);
+    let mut readings = 0..ADOPTED_ARGUMENTS_MAX;
+    for decision in decisions.into_iter().filter(|decision| *decision != own) {
+        let stored = state.get(&StateKey::Outstanding(decision.0));
+        let Some(Record::Outstanding(open)) = stored.as_deref() else { continue };
+        if open.environment != view.environment {
+            continue;
+        }
+        let Some(tool) = bundle.tool(&open.tool) else {
+            hold_renamed(record, view, new.iter(), (decision, open), entry);
+            continue;
+        };
+        let blind = Extraction::new((bundle, tool), None, None);
+        for (fact, _) in blind.changes().filter(|(fact, _)| new.contains(*fact)) {
+            fact_tables::untrack(record, view, fact, open.call_id());
+        }
+        let holds = |fact: &str, change: Change| {
+            new.contains(fact) && blind.holds(fact, change, open.progress.has_unknown_outcome)
+        };
+        let is_read = open.progress.uses_facts
+            && !open.progress.is_erased
+            && blind.changes().any(|(fact, change)| holds(fact, change))
+            && readings.next().is_some();
+        let exact = is_read.then(|| extraction(bundle, open, None)).flatten();
+        let targets: Vec<_> = match &exact {
+            Some(exact) => exact.targets().collect(),
+            None => blind.changes().map(|(fact, change)| (fact, None, change)).collect(),
+        };
+        for (fact, key, _) in targets.into_iter().filter(|(fact, _, change)| holds(fact, *change)) {
+            fact_tables::start(record, view, fact, adopted(view, (decision, open), key), entry);
+        }
+    }
+    // A call that the index lacks may be of any tool.
+    for tool in bundle.tools().filter(|_| !are_all) {
+        let blind = Extraction::new((bundle, tool), None, None);
+        let held = blind.changes().filter(|(fact, change)| new.contains(*fact) && blind.holds(fact, *change, false));
+        held.for_each(|(fact, _)| fact_tables::abandon(record, view, fact, entry));
+    }
+}
+
+/// The bundle lacks a call's tool. It may have been renamed, so the call holds each of the `facts` that is newer than its decision.
+fn hold_renamed<'a>(
+    record: &mut FactsRecord,
+    view: &FactView,
+    facts: impl Iterator<Item = &'a String>,
+    (decision, call): (Seq, &OutstandingRecord),
+    entry: Seq,
+) {
+    for fact in facts.filter(|fact| view.definitions.get(*fact).is_some_and(|definition| definition.since > decision)) {
+        fact_tables::untrack(record, view, fact, call.call_id());
+        fact_tables::start(record, view, fact, adopted(view, (decision, call), None), entry);
+    }
+}
+
+/// The table has not seen which calls overlapped with this write, so it cannot trust the write's own result.
+fn adopted(view: &FactView, (decision, call): (Seq, &OutstandingRecord), key: Option<String>) -> RunningCall {
+    let started = call.redeemed.as_ref().map_or(view.opened, |redeemed| redeemed.time);
+    RunningCall { call: call.call_id().to_owned(), decision, started, key, change: Change::Forgets }
 }
 
 /// A call has an outcome; without `response`, it was suspended and never resumed. Returns the usage that its tool reads from the result.
@@ -96,7 +182,7 @@ pub(super) fn ended(
             until: Time(now.0.saturating_add(FACT_LIFE_MICROS)),
         };
         let outcome = fact_tables::CallOutcome { call: call.call_id(), status, reporter, extraction, template };
-        change(state, &call.tenant, &call.run_id, now, |record| fact_tables::end(record, &view, &outcome));
+        change(state, &call.tenant, &call.run_id, now, |record, _| fact_tables::end(record, &view, &outcome));
     }
     extraction.map(|extraction| extraction.usage()).unwrap_or_default()
 }
@@ -113,7 +199,7 @@ fn release(state: &mut impl StateWrite, call: &OutstandingRecord, extraction: Op
     if known.tables.iter().any(|table| table.running.iter().any(|running| is_orphan(&table.name, running))) {
         let ledger = progress(state);
         let (entry, now) = (Seq(ledger.size.0.saturating_sub(1)), ledger.time);
-        change(state, &call.tenant, &call.run_id, now, |record| fact_tables::release(record, is_orphan, entry));
+        change(state, &call.tenant, &call.run_id, now, |record, _| fact_tables::release(record, is_orphan, entry));
     }
 }
 
@@ -143,7 +229,7 @@ pub(super) fn user_input(state: &mut impl StateWrite, at: &EntryFacts, event: &E
         let end_user = String::from_utf8_lossy(end_user).into_owned();
         UserMessage { entry: at.seq, time: at.time, credential, end_user, text }
     });
-    change(state, &event.tenant, run_id, at.time, |record| {
+    change(state, &event.tenant, run_id, at.time, |record, _| {
         record.lacks_messages |= message.is_none();
         record.messages.extend(message);
         let mut bytes: usize = record.messages.iter().map(UserMessage::bytes).sum();
@@ -214,19 +300,19 @@ fn stored(state: &impl StateWrite, key: &StateKey) -> Option<FactsRecord> {
     }
 }
 
-fn change(
-    state: &mut impl StateWrite,
+fn change<S: StateWrite>(
+    state: &mut S,
     tenant: &TenantId,
     run_id: &str,
     now: Time,
-    change: impl FnOnce(&mut FactsRecord),
+    change: impl FnOnce(&mut FactsRecord, &S),
 ) {
     if !scoped::is_open(state, tenant, run_id) {
         return;
     }
     let key = StateKey::Facts(tenant.clone(), run_id.to_owned());
     let mut record = stored(state, &key).unwrap_or_default();
-    change(&mut record);
+    change(&mut record, state);
     if record.watched_until.replace(Time(now.0.saturating_add(FACT_LIFE_MICROS))).is_none() {
         scoped::watch(state, now, key.clone());
     }

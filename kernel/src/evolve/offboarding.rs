@@ -36,7 +36,7 @@ const KINDS: &[NamedKey] = &[
     StateKey::RuntimeRules,
     StateKey::ActiveBundle,
     StateKey::ApprovalDetails,
-    StateKey::SuspendedCalls,
+    StateKey::OpenCalls,
     StateKey::Facts,
     StateKey::FactDefinitions,
     StateKey::Counters,

@@ -4,6 +4,7 @@ use assent_ledger::ids::{Seq, Time};
 
 use super::entry::EntryFacts;
 use super::execution::outstanding;
+use super::open_calls;
 use crate::command::CallContext;
 use crate::decide::policy_hash;
 use crate::event::{
@@ -14,7 +15,7 @@ use crate::expiry;
 use crate::facts::FactsPayload;
 use crate::limits::SUSPENSION_MICROS;
 use crate::state::keys::call::RETAINED_PAYLOADS_MAX;
-use crate::state::keys::{CallProgress, EffectKeyRecord, OutstandingRecord, SuspendedCallsRecord};
+use crate::state::keys::{CallProgress, EffectKeyRecord, OutstandingRecord};
 use crate::state::{Record, StateKey, StateWrite};
 
 const RETAINED: [&str; RETAINED_PAYLOADS_MAX] = [
@@ -58,7 +59,7 @@ pub(super) fn suspended(state: &mut impl StateWrite, at: &EntryFacts, decision: 
     record.progress.suspensions = record.progress.suspensions.saturating_add(1);
     record.progress.suspended_until = Some(until);
     record.progress.policy = Some(policy_hash(state, &record.tenant, &record.environment));
-    change_index(state, &record, |index| index.calls.push((record.call, decision)));
+    open_calls::change(state, &record, |index| index.suspended.push((record.call, decision)));
     state.put(StateKey::Outstanding(decision.0), Record::Outstanding(record));
     expiry::schedule(state, until, StateKey::Outstanding(decision.0));
 }
@@ -67,8 +68,9 @@ pub(super) fn suspended(state: &mut impl StateWrite, at: &EntryFacts, decision: 
 pub(super) fn resumed(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &PolicyDecision, before: Seq) {
     let Some(mut record) = outstanding(state, before.0) else { return };
     state.delete(StateKey::Outstanding(before.0));
-    change_index(state, &record, |index| {
-        index.calls.iter_mut().filter(|(_, seq)| *seq == before).for_each(|(_, seq)| *seq = at.seq);
+    open_calls::change(state, &record, |index| {
+        let decisions = index.suspended.iter_mut().map(|(_, seq)| seq).chain(&mut index.started);
+        decisions.filter(|seq| **seq == before).for_each(|seq| *seq = at.seq);
     });
     if let Some(key) = record.effect.map(|effect| StateKey::EffectKey(event.tenant.clone(), effect))
         && let Some(Record::EffectKey(known)) = state.get(&key).as_deref()
@@ -88,7 +90,7 @@ pub(super) fn resumed(state: &mut impl StateWrite, at: &EntryFacts, event: &Even
 /// The call runs again or has ended, and cannot be resumed.
 pub(super) fn unlist(state: &mut impl StateWrite, decision: Seq, record: &OutstandingRecord) {
     if record.progress.suspensions > 0 {
-        change_index(state, record, |index| index.calls.retain(|(_, seq)| *seq != decision));
+        open_calls::change(state, record, |index| index.suspended.retain(|(_, seq)| *seq != decision));
     }
 }
 
@@ -98,11 +100,4 @@ pub(super) fn payload_erased(state: &mut impl StateWrite, entry: Seq) {
         (record.progress.payloads, record.progress.is_erased) = (Vec::new(), true);
         state.put(StateKey::Outstanding(entry.0), Record::Outstanding(record));
     }
-}
-
-fn change_index(state: &mut impl StateWrite, call: &OutstandingRecord, change: impl FnOnce(&mut SuspendedCallsRecord)) {
-    let mut index = SuspendedCallsRecord::of(state, &call.tenant, &call.run_id);
-    change(&mut index);
-    let key = StateKey::SuspendedCalls(call.tenant.clone(), call.run_id.clone());
-    if index.calls.is_empty() { state.delete(key) } else { state.put(key, Record::SuspendedCalls(index)) }
 }

@@ -100,6 +100,15 @@ impl FactView {
         table.running.iter().filter(|call| self.own_call.as_ref() != Some(&call.call))
     }
 
+    /// The ids of the open calls that may change a fact's rows, the latest first.
+    pub(crate) fn open_writes(&self, name: &str) -> Vec<&str> {
+        let running = self.table(name).into_iter().flat_map(|table| self.running(table));
+        let mut ids: Vec<&str> = running.filter(|call| call.change != Change::Adds).map(|call| &*call.call).collect();
+        ids.dedup();
+        ids.reverse();
+        ids
+    }
+
     pub(crate) fn lookup(&self, name: &str, key: &str) -> Lookup<'_> {
         let table = self.table(name);
         let running = table.into_iter().flat_map(|table| self.running(table));

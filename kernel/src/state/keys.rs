@@ -50,7 +50,7 @@ pub use approval::{
 pub use archive::{ClassesRecord, RetentionRecord, StorageCheckRecord};
 pub use budget::{BudgetRecord, RateRecord};
 pub use bundle::{ActiveBundleRecord, BundleRecord, EnvironmentsRecord, OfferedBundleRecord, RuntimeRulesRecord};
-pub use call::{ApprovalDetailsRecord, CallProgress, EndUsersRecord, SuspendedCallsRecord};
+pub use call::{ApprovalDetailsRecord, CallProgress, EndUsersRecord, OpenCallsRecord};
 pub(crate) use call::{DerivedDetails, ExceededBudget};
 pub use counters::CountersRecord;
 pub use credential::{CredentialNameRecord, CredentialRecord};

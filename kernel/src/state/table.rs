@@ -17,7 +17,7 @@ use super::keys::budget::{BudgetRecord, RateRecord};
 use super::keys::bundle::{
     ActiveBundleRecord, BundleRecord, EnvironmentsRecord, OfferedBundleRecord, RuntimeRulesRecord,
 };
-use super::keys::call::{ApprovalDetailsRecord, EndUsersRecord, SuspendedCallsRecord};
+use super::keys::call::{ApprovalDetailsRecord, EndUsersRecord, OpenCallsRecord};
 use super::keys::counters::CountersRecord;
 use super::keys::credential::{CredentialNameRecord, CredentialRecord};
 use super::keys::decided::{DecidedRecord, DecisionStatusRecord};
@@ -339,8 +339,8 @@ state! {
     87 ApprovalDetails(tenant: TenantId, approval: String) => ApprovalDetailsRecord 1;
     /// The end users with an approval or a refusal of a call, by what the call says.
     88 EndUsers(tenant: TenantId, call: Hash) => EndUsersRecord 1;
-    /// The suspended calls of a run.
-    89 SuspendedCalls(tenant: TenantId, run_id: String) => SuspendedCallsRecord 1;
+    /// The calls of a run that have started and have no known outcome.
+    89 OpenCalls(tenant: TenantId, run_id: String) => OpenCallsRecord 1;
     /// A tenant's own limits; the system's are the default. Absent if none is set.
     90 Quotas(tenant: TenantId) => QuotasRecord 1;
     /// The facts and the user input of a run.

@@ -12,7 +12,7 @@ tools:
       - {fact: me, value: {name: result.name}}
       - {fact: seen, key: result.id}
       - {fact: raw, key: result.id, value: result}
-  - {name: other, remember: [{fact: order, key: result.id, value: {total: result.total}}]}
+  - {name: other, category: read, remember: [{fact: order, key: result.id, value: {total: result.total}}]}
 ";
 
 fn policy(condition: &str) -> String {

@@ -1,6 +1,6 @@
 //! Seeded histories of concurrent look-ups, cancellations and refunds against a model of the shop that the tools would change.
 //!
-//! The model knows what really happened. No interleaving, unknown outcome or erasure may let a call start that the policy forbids there.
+//! The model knows what really happened. No interleaving, unknown outcome, renamed fact or erasure may let a call start that the policy forbids there.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,6 +10,7 @@ use assent_kernel::reason::ReasonCode::Redeemed;
 use assent_kernel::verdict::Verdict;
 
 use crate::call_lifecycle::{for_user, replays, world_at};
+use crate::support::calls::activate_source;
 use crate::support::desk::{Ticket, call, request};
 use crate::support::erasure::{erase, payloads, replays_without_erased};
 use crate::support::{Dice, World};
@@ -86,7 +87,11 @@ impl Shop {
 fn play(source: &str, seed: u64) -> (World, Shop, bool) {
     let (mut world, mut shop, mut dice) = (world_at(13, source), Shop::default(), Dice(seed));
     let (mut open, mut erased): (Vec<OpenCall>, BTreeSet<_>) = Default::default();
-    for _ in 0..160 {
+    for step in 0..160 {
+        if dice.below(40) == 0 {
+            let renamed = source.replace("fact: order", &format!("fact: order{step}"));
+            activate_source(&mut world, &renamed.replace("facts.order", &format!("facts.order{step}")));
+        }
         if dice.below(60) == 0 {
             let all = payloads(&world, dice.pick(&[INPUT_ROLE, OUTPUT_ROLE, END_USER_ROLE]));
             all.last()
@@ -115,7 +120,7 @@ fn play(source: &str, seed: u64) -> (World, Shop, bool) {
         match &call.result {
             None if !call.is_started && call.ticket.redeem(&mut world) != [Redeemed] => continue,
             None if !call.is_started => call.is_started = true,
-            None if call.tool != "cancel" && !call.has_timed_out && dice.below(8) == 0 => {
+            None if !call.has_timed_out && dice.below(8) == 0 => {
                 call.ticket.finish(&mut world, Completion::Unknown, "");
                 call.has_timed_out = true;
             }

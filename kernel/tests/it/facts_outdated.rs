@@ -254,7 +254,7 @@ fn a_call_that_began_before_its_tool_had_clauses_leaves_no_stale_row() {
         }
         crate::support::calls::activate_source(&mut world, &forgetting);
         look_up(&mut world, PENDING);
-        assert_eq!(verdict(&mut world, refund(5)), Allow);
+        assert_eq!(verdict(&mut world, refund(5)), Deny);
         if is_suspended {
             perform(&mut world, cancel(), "{}")
         } else {
@@ -300,11 +300,11 @@ fn a_write_that_predates_its_clause_or_is_erased_while_it_runs_leaves_no_stale_r
             false => activate_source(&mut world, &source),
         }
         look_up(&mut world, PENDING);
-        assert_eq!(verdict(&mut world, cancel()) == Deny, is_erased, "while it runs");
+        assert_eq!(verdict(&mut world, cancel()), Deny, "while it runs");
         write.finish(&mut world, status, CANCELLED);
         assert_eq!(verdict(&mut world, cancel()), Deny, "{is_erased} {status:?}");
         look_up(&mut world, PENDING);
-        assert_eq!(verdict(&mut world, cancel()) == Deny, is_erased && status == Unknown, "{is_erased} {status:?}");
+        assert_eq!(verdict(&mut world, cancel()) == Deny, status == Unknown, "{is_erased} {status:?}");
     }
 }
 

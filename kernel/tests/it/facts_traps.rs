@@ -98,7 +98,7 @@ fn a_write_forgets_whatever_its_outcome_and_a_slow_read_restores_nothing() {
         slow.finish(&mut world, Completion::Success, PENDING);
         assert_eq!(verdict(&mut world, cancel()), Deny, "a read from before the write");
         look_up(&mut world, PENDING);
-        assert_eq!(verdict(&mut world, cancel()), Allow);
+        assert_eq!(verdict(&mut world, cancel()) == Allow, status != Completion::Unknown);
     }
 }
 
@@ -168,7 +168,7 @@ fn a_write_forgets_again_when_its_outcome_is_found_out_or_its_fact_restarts() {
             false => write.finish(&mut world, Completion::Unknown, ""),
         }
         look_up(&mut world, PENDING);
-        assert_eq!(verdict(&mut world, cancel()) == Deny, restarts);
+        assert_eq!(verdict(&mut world, cancel()), Deny);
         write.finish(&mut world, Completion::Success, "{}");
         assert_eq!(verdict(&mut world, cancel()), Deny);
     }

@@ -62,6 +62,7 @@ mod execution;
 mod facts;
 mod facts_lists;
 mod facts_model;
+mod facts_open_writes;
 mod facts_outdated;
 mod facts_traps;
 mod frozen;

@@ -18,7 +18,7 @@ use crate::event::{
 use crate::evolve::digest_of_inputs;
 use crate::limits::{RESUME_TRIALS_MAX, TOKEN_MICROS};
 use crate::reason::ReasonCode;
-use crate::state::keys::{OutstandingRecord, SuspendedCallsRecord};
+use crate::state::keys::{OpenCallsRecord, OutstandingRecord};
 use crate::state::{Record, StateKey, StateRead};
 use crate::value::parse_object;
 use crate::verdict::Verdict;
@@ -85,7 +85,7 @@ fn find<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>) -> Option<(
     if !matches!(run.as_deref(), Some(Record::Run(run)) if run.open_intents > 0) {
         return None;
     }
-    let calls = Some(SuspendedCallsRecord::of(ctx.state, tenant, run_id).calls).filter(|calls| !calls.is_empty())?;
+    let calls = Some(OpenCallsRecord::of(ctx.state, tenant, run_id).suspended).filter(|calls| !calls.is_empty())?;
     let call = digest_of_inputs(&evaluate.tool, &evaluate.inputs, parse_object(&evaluate.inputs).ok().as_ref());
     let policy = policy_hash(ctx.state, tenant, &evaluate.environment);
     let mut trials = 0..RESUME_TRIALS_MAX;

@@ -7,8 +7,8 @@ use super::counters::Amount;
 use super::recent_calls::CallDigest;
 use crate::codec::{Appended, Bytes, List, Pair, Plain, Text, record};
 use crate::limits::{
-    BUDGETS_PER_CALL_MAX, END_USER_BYTES_MAX, INDEXED_APPROVALS_MAX, NAME_BYTES_MAX, PAYLOAD_BYTES_MAX,
-    SUSPENDED_CALLS_MAX,
+    BUDGETS_PER_CALL_MAX, END_USER_BYTES_MAX, INDEXED_APPROVALS_MAX, INDEXED_CALLS_MAX, NAME_BYTES_MAX,
+    PAYLOAD_BYTES_MAX, SUSPENDED_CALLS_MAX,
 };
 use crate::state::{Record, StateKey, StateRead};
 use crate::terms::approval::Binding;
@@ -93,12 +93,14 @@ record! {
         pub aliases: Vec<(String, String)> as List<Pair<Text<END_USER_BYTES_MAX>, Text<NAME_BYTES_MAX>>, INDEXED_APPROVALS_MAX>,
     }
 
-    /// The calls of a run that can be resumed.
+    /// The calls of a run that have started and have no known outcome.
     #[derive(Debug, Clone, PartialEq, Eq, Default)]
     #[non_exhaustive]
-    pub struct SuspendedCallsRecord {
-        /// Each call's digest and the position of its latest decision.
-        pub calls: Vec<(CallDigest, Seq)> as List<Pair<Plain, Plain>, SUSPENDED_CALLS_MAX>,
+    pub struct OpenCallsRecord {
+        /// Those that can be resumed: each call's digest and the position of its latest decision.
+        pub suspended: Vec<(CallDigest, Seq)> as List<Pair<Plain, Plain>, SUSPENDED_CALLS_MAX>,
+        /// The latest decision of each call. It lacks calls that started before version 13 or while it was full.
+        pub started: Vec<Seq> as List<Plain, INDEXED_CALLS_MAX>,
     }
 }
 
@@ -124,11 +126,11 @@ impl ApprovalDetailsRecord {
     }
 }
 
-impl SuspendedCallsRecord {
-    pub(crate) fn of(state: &impl StateRead, tenant: &TenantId, run_id: &str) -> SuspendedCallsRecord {
-        match state.named(StateKey::SuspendedCalls, tenant, &[run_id]).as_deref() {
-            Some(Record::SuspendedCalls(known)) => known.clone(),
-            _ => SuspendedCallsRecord::default(),
+impl OpenCallsRecord {
+    pub(crate) fn of(state: &impl StateRead, tenant: &TenantId, run_id: &str) -> OpenCallsRecord {
+        match state.named(StateKey::OpenCalls, tenant, &[run_id]).as_deref() {
+            Some(Record::OpenCalls(known)) => known.clone(),
+            _ => OpenCallsRecord::default(),
         }
     }
 }

@@ -17,8 +17,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use assent_kernel::command::{CommandBody, Genesis};
 use assent_kernel::machine::CommandAnswer;
 use assent_kernel::rules::version_in_force;
-use assent_kernel::state::StateKey;
-use assent_ledger::ids::Time;
+use assent_kernel::state::{Record, StateKey, StateRead};
+use assent_ledger::ids::{Seq, Time};
 
 use crate::replay::{record, run};
 use crate::support::erasure::{in_leaves, replays_without_erased};
@@ -119,12 +119,18 @@ impl Trial {
                     | PendingPayload(..)
                     | RefusedCall(..)
                     | StandingApproval(..)
-                    | SuspendedCalls(..)
             )
         };
         self.wait(1_505);
         let left: Vec<_> = self.world.state.records().map(|(key, _)| key).filter(is_left).collect();
         assert!(left.is_empty(), "{left:?}\n{history:#?}");
+        // Only calls with an unknown outcome stay open.
+        let exists = |seq: &Seq| self.world.state.get(&StateKey::Outstanding(seq.0)).is_some();
+        for (_, record) in self.world.state.records() {
+            if let Record::OpenCalls(open) = &**record {
+                assert!(open.suspended.is_empty() && open.started.iter().all(exists), "{open:?}\n{history:#?}");
+            }
+        }
         let (entries, book) = record(&self.world);
         assert_eq!(run(&entries, &book).1, [], "{history:?}");
         if in_leaves(&self.world, 0, "assent.payload.erased") {

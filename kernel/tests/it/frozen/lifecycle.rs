@@ -2,7 +2,7 @@
 
 use assent_kernel::command::{CommandBody, QuestionAnswer};
 use assent_kernel::event::{Binding, EventBody, QuestionAnswered};
-use assent_kernel::state::keys::{ApprovalDetailsRecord, CallProgress, EndUsersRecord, SuspendedCallsRecord};
+use assent_kernel::state::keys::{ApprovalDetailsRecord, CallProgress, EndUsersRecord, OpenCallsRecord};
 use assent_kernel::state::{Record, StateKey};
 use assent_ledger::ids::{Seq, Time};
 
@@ -57,13 +57,14 @@ pub fn records() -> Vec<(StateKey, Record)> {
     (details.binding, details.is_grant, details.question, details.answer) =
         (Some(Binding::Run), true, Some(Seq(12)), Some(Seq(13)));
     details.call = Some(hash(14));
-    let (mut users, mut suspended) = (EndUsersRecord::default(), SuspendedCallsRecord::default());
+    let (mut users, mut open) = (EndUsersRecord::default(), OpenCallsRecord::default());
     users.aliases.push(("end-user".into(), "alias".into()));
-    suspended.calls.push(([12; 16], Seq(13)));
+    open.suspended.push(([12; 16], Seq(13)));
+    open.started.push(Seq(13));
     vec![
         (key, Record::Outstanding(call)),
         (StateKey::ApprovalDetails(tenant(), "approval".into()), Record::ApprovalDetails(details)),
         (StateKey::EndUsers(tenant(), hash(12)), Record::EndUsers(users)),
-        (StateKey::SuspendedCalls(tenant(), "run".into()), Record::SuspendedCalls(suspended)),
+        (StateKey::OpenCalls(tenant(), "run".into()), Record::OpenCalls(open)),
     ]
 }

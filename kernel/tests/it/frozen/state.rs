@@ -131,7 +131,7 @@ kinds! {
     StateKey::ApprovalSignatures(..) => "approval-signatures",
     StateKey::ApprovalDetails(..) => "approval-details",
     StateKey::EndUsers(..) => "end-users",
-    StateKey::SuspendedCalls(..) => "suspended-calls",
+    StateKey::OpenCalls(..) => "open-calls",
     StateKey::Quotas(_) => "quotas",
     StateKey::Facts(..) => "facts",
     StateKey::FactDefinitions(..) => "fact-definitions",

@@ -92,7 +92,7 @@ fn tenant_kinds() -> impl Iterator<Item = u8> {
         StateKey::PendingCall,
         StateKey::Run,
         StateKey::RuntimeRules,
-        StateKey::SuspendedCalls,
+        StateKey::OpenCalls,
     ];
     let hashed = [StateKey::EndUsers, StateKey::RefusedCall, StateKey::StandingApproval];
     let named = named.map(|key| key(TenantId::system(), String::new()));
