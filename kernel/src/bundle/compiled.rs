@@ -29,6 +29,7 @@ use super::work::Work;
 use crate::reason::ReasonCode;
 use crate::terms::signal::Signals;
 use crate::value::Object;
+use crate::verdict::Verdict;
 
 /// A bundle that was read, checked and indexed. Immutable; shared between threads freely.
 #[derive(Debug)]
@@ -229,12 +230,20 @@ impl CompiledBundle {
         tool.charged.1.iter().filter_map(|position| self.rates.get(usize::try_from(*position).ok()?))
     }
 
-    /// The issuers that its rules name in a `match` or a condition, with repetitions.
-    pub fn issuers(&self) -> impl Iterator<Item = &str> {
-        self.rules.iter().flat_map(|rule| {
-            let matched = rule.identity.iter().flat_map(|identity| &identity.issuers).map(|name| &**name);
-            matched.chain(rule.condition.iter().flat_map(super::cel::Cel::issuers))
-        })
+    /// The issuers in each `match.issuer`, with whether the rule only restricts or only allows, and those in each test of an expression, with `None`.
+    /// An expression that uses the issuer in any other way gives an empty list.
+    pub fn issuer_references(&self) -> impl Iterator<Item = (Vec<&str>, Option<bool>)> {
+        let matched = self.rules.iter().filter_map(|rule| {
+            let restricts = match rule.verdict {
+                Verdict::Deny => Some(true),
+                Verdict::Allow if rule.obligations.is_empty() => Some(false),
+                _ => None,
+            };
+            Some((rule.identity.as_ref()?.issuers.iter().map(|name| &**name).collect(), restricts))
+        });
+        let conditions = self.rules.iter().filter_map(|rule| rule.condition.as_ref());
+        let expressions = conditions.chain(self.budgets.iter().flat_map(Budget::expressions));
+        matched.chain(expressions.flat_map(super::cel::Cel::issuers).map(|names| (names, None)))
     }
 
     /// Whether a rule for the tool with this name reads a fact or the user's words.

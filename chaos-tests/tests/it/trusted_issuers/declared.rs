@@ -45,17 +45,28 @@ async fn an_applied_issuer_gives_its_roles_and_a_repetition_keeps_its_credential
     // Of two issuers for the same tokens, the first by name applies.
     let terms = format!("{{url: '{url}', audience: assent, subjects: ['*']}}");
     let apart = terms.replace("subjects:", "required_claims: {/kubernetes.io/namespace: [dev]}, subjects:");
-    for (issuers, names, cause) in [
-        (format!("later: {apart}"), "later", " 0 conflicts"),
-        (format!("later: {terms}"), "later", "the unlisted issuer k8s takes first"),
-        (format!("first: {terms}, k8s: {terms}"), "k8s", "k8s: cannot lose tokens to first"),
-        (format!("first: {terms}, k8s: {terms}"), "[first, k8s]", " 0 conflicts"),
+    let allows_first = "k8s}, decision: deny}, {match: {issuer: first}, decision: allow}]#";
+    for (issuers, names, flags, cause) in [
+        (format!("later: {apart}"), "later", "", " 0 conflicts"),
+        (format!("later: {terms}"), "later", "", "the unlisted issuer k8s takes first"),
+        (format!("first: {terms}, k8s: {terms}"), "k8s", "", "k8s: cannot lose tokens to first"),
+        (format!("first: {terms}, k8s: {terms}"), allows_first, "", "k8s: cannot lose tokens to first"),
+        (format!("first: {terms}, k8s: {terms}"), "k8s}, decision: allow}]#", "", "allows more to it than to first"),
+        (format!("first: {terms}, k8s: {terms}"), "first}, decision: allow}]#", "", "tells them apart"),
+        (format!("first: {terms}, k8s: {terms}"), "first}, decision: escalate}]#", "", "tells them apart"),
+        (format!("first: {terms}, k8s: {terms}"), "[first, k8s]", "", " 0 conflicts"),
+        (format!("k8s: {apart}, later: {terms}"), "k8s", "", "k8s: cannot lose tokens to later"),
+        (format!("later: {terms}"), "later", " --prune", "allows more to it than to later"),
+        (format!("first: {terms}, later: {terms}"), "[k8s, later]", " --prune", "k8s: cannot lose tokens to first"),
+        (format!("later: {terms}"), "[k8s, later]", " --prune", "apply without --prune first"),
+        (format!("later: {terms}"), "[k8s, later]", "", " 0 conflicts"),
+        (format!("later: {terms}"), "[k9s, k8s, later]", " --prune", "k9s, which the tenant will not have"),
     ] {
-        fs::write(real.dir().join("named.yaml"), policy.replace("k8s", names)).unwrap();
+        fs::write(real.dir().join("named.yaml"), policy.replace("k8s", names).replace("]#", "] #")).unwrap();
         let files = format!("tenants: {{{TENANT}: {{policies: {{prod: named.yaml}}, issuers: {{{issuers}}}}}}}");
         fs::write(real.dir().join("other.yaml"), files).unwrap();
-        let plan = assent(real, "apply -f other.yaml --dry-run").await.out;
-        assert!(plan.contains(cause), "{plan}");
+        let plan = assent(real, &format!("apply -f other.yaml --dry-run{flags}")).await.out;
+        assert!(plan.contains(cause), "{names}{flags}: {plan}");
     }
 
     assert!(apply("{}", "").await.contains("issuer k8s: not in the files"));
@@ -91,12 +102,9 @@ async fn pruning_keeps_the_links_of_sign_ins_and_the_issuers_of_runtime_rules() 
     assert_eq!(done(apply("staff", " --prune").await), "no changes\n");
     assert!(rig.assent("--json principal list --subject ada").await.contains(r#""linked":["ada@x.example"]"#));
 
-    let set_rules = async |issuer: &str| {
-        fs::write(
-            real.dir().join("r.yaml"),
-            format!("rules: [{{id: stop, match: {{issuer: {issuer}}}, decision: deny}}]"),
-        )
-        .unwrap();
+    let set_rules = async |matcher: &str| {
+        let rules = format!("rules: [{{id: stop, match: {{{matcher}}}, decision: deny}}]");
+        fs::write(real.dir().join("r.yaml"), rules).unwrap();
         rig.assent("policy runtime r.yaml --environment prod").await;
     };
     fs::write(real.dir().join("hidden.yaml"), "form: short\ntools: [t]\nrules: [{decision: allow}]").unwrap();
@@ -106,16 +114,16 @@ async fn pruning_keeps_the_links_of_sign_ins_and_the_issuers_of_runtime_rules() 
         let cause = "cannot read whether it is named in the policy of hidden; declare that policy";
         assert!(output.code == Some(1) && output.out.contains(cause), "{flags}: {}{}", output.out, output.err);
     }
-    set_rules("staff").await;
+    set_rules("issuer: staff").await;
     for (flags, cause) in [
         (" --prune", "cannot read whether it is named in the runtime rules of prod"),
         (" --prune --token-file admin.token", "renamed: named in the runtime rules of prod"),
-        (" --token-file admin.token", "renamed: named in the runtime rules of prod"),
+        (" --token-file admin.token", "cannot tell how the issuer is used in the runtime rules of prod"),
     ] {
         let output = apply("people", flags).await;
         assert!(output.code == Some(1) && output.out.contains(cause), "{flags}: {}{}", output.out, output.err);
     }
-    set_rules("people").await;
+    set_rules("issuer: people").await;
     for (issuer, conflicts) in [("\"staff\"", true), ("`staff`", true), ("\"people\"", false)] {
         let module = format!("package assent\ndecision := input.identity.issuer != {issuer}");
         let policy =
@@ -124,6 +132,69 @@ async fn pruning_keeps_the_links_of_sign_ins_and_the_issuers_of_runtime_rules() 
         rig.assent("policy activate rego.json --environment rego").await;
         let output = apply("people", " --prune --token-file admin.token --dry-run").await;
         assert_eq!(output.out.contains("named in the policy of rego"), conflicts, "{}{}", output.out, output.err);
+        assert!(output.out.contains("cannot tell how the issuer is used in the policy of rego"), "{}", output.out);
     }
-    assert!(done(apply("people", " --prune --token-file admin.token").await).contains("2 changes applied"));
+    set_rules("tool: crm.read").await;
+    for (condition, cause) in [
+        ("identity.issuer.startsWith('st')", "cannot tell how the issuer is used in the policy of rego"),
+        ("identity.issuer != 'people'", "a rule in the policy of rego tells them apart"),
+        ("identity.issuer in ['staff', 'people']", "2 changes applied"),
+    ] {
+        let policy = json!({"form": "short", "tools": ["t"], "rules": [{"condition": condition, "decision": "deny"}]});
+        fs::write(real.dir().join("cel.json"), policy.to_string()).unwrap();
+        rig.assent("policy activate cel.json --environment rego").await;
+        let output = apply("people", " --prune --token-file admin.token").await;
+        assert!(output.out.contains(cause), "{}{}", output.out, output.err);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_plan_that_stops_after_its_policy_grants_nothing_to_callers_that_it_excludes() {
+    let rig = Rig::start("issuers-declared-order", 1, "").await;
+    let (real, url) = (&rig.real, &rig.provider.url);
+    rig.assent("credential issue --name admin --role tenant-admin --out admin.token").await;
+    let write = |issuer: &str, decision: &str| {
+        let policy =
+            format!("form: short\ntools: [pay]\nrules: [{{match: {{issuer: {issuer}}}, decision: {decision}}}]");
+        fs::write(real.dir().join("p.yaml"), policy).unwrap();
+    };
+    write("k8s", "deny");
+    rig.assent("policy activate p.yaml --environment prod").await;
+    let terms = |url: &str, subject: &str| format!("{{url: '{url}', audience: assent, subjects: ['{subject}']}}");
+    let (moved, narrow, wide) = (terms("https://new.example", "*"), terms(url, "one"), terms(url, "*"));
+    let apply = async |issuers: &str, environment: &str, flags: &str| {
+        let files = format!("tenants: {{{TENANT}: {{policies: {{{environment}: p.yaml}}, issuers: {{{issuers}}}}}}}");
+        fs::write(real.dir().join("tenant.yaml"), files).unwrap();
+        assent(real, format!("apply -f tenant.yaml {flags}").trim_end()).await
+    };
+    let remapped = |term: &str| format!("k8s: {}", wide.replace("audience:", &format!("{term}, audience:")));
+    let (operator, admin) = ("--dry-run --prune", "--dry-run --prune --token-file admin.token");
+    for (issuers, (name, decision), environment, flags, expected) in [
+        (format!("new: {moved}"), ("new", "deny"), "prod", admin, "has rules about issuers; remove it first"),
+        (format!("new: {moved}"), ("new", "deny"), "prod", operator, "has rules about issuers; remove it first"),
+        (format!("k8s: {narrow}"), ("k8s", "allow"), "prod", operator, "k8s: cannot be narrowed"),
+        (format!("k8s: {narrow}"), ("k8s", "deny"), "prod", admin, " 0 conflicts"),
+        (format!("k8s: {wide}"), ("k8s", "allow"), "prod", admin, " 0 conflicts"),
+        (remapped("subject_prefix: 'k:'"), ("k8s", "allow"), "prod", admin, "cannot change its subjects"),
+        (remapped("recorded_claims: {groups: ref}"), ("k8s", "allow"), "prod", admin, "cannot change its subjects"),
+        (remapped("recorded_claims: {branch: ref}"), ("k8s", "allow"), "prod", admin, " 0 conflicts"),
+        (format!("later: {wide}"), ("later", "deny"), "fresh", admin, "allows more to it than to later"),
+    ] {
+        write(name, decision);
+        let plan = apply(&issuers, environment, flags).await;
+        assert!(plan.out.contains(expected), "{issuers}, {name}: {}{}", plan.out, plan.err);
+    }
+
+    fs::write(real.dir().join("p.yaml"), "form: short\ntools: [pay]\nrules: [{decision: allow}]").unwrap();
+    for (flags, cause) in [(admin, "drops the rules about issuers"), (operator, "cannot read whether it drops")] {
+        let plan = apply("", "prod", flags).await.out;
+        assert!(plan.contains(cause), "{plan}");
+    }
+
+    // A rename that follows the advice.
+    write("[k8s, later]", "deny");
+    let renamed = format!("later: {wide}");
+    assert!(apply(&renamed, "prod", "--prune").await.out.contains("apply without --prune first"));
+    done(apply(&renamed, "prod", "").await);
+    assert!(done(apply(&renamed, "prod", "--prune").await).contains("issuer k8s: stop trusting it"));
 }

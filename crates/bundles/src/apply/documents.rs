@@ -1,6 +1,6 @@
 //! Reads and checks the files, without a ledger.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -13,7 +13,7 @@ use serde_json::Value;
 use super::error::{ApplyError, Invalid};
 use super::policies::ReadPolicy;
 use super::quotas::Quotas;
-use super::references::FindIssuers;
+use super::references::{FindIssuers, IssuerReference};
 use super::system::System;
 use super::tenants::Tenant;
 use crate::text::{decode, paste_hint};
@@ -73,9 +73,9 @@ impl Declaration {
         read(paths, is_complete, read_policy).map_err(|error| ApplyError::Invalid(error.into()))
     }
 
-    /// Lets a plan refuse a policy that names an issuer which its tenant will not have. `find` returns the issuers in a policy's source.
+    /// Lets a plan refuse a policy that names an issuer which its tenant will not have. `find` returns the references in a policy's source.
     #[must_use]
-    pub fn with_issuers_of_policies(mut self, find: fn(&[u8]) -> BTreeSet<String>) -> Declaration {
+    pub fn with_issuers_of_policies(mut self, find: fn(&[u8]) -> Option<Vec<IssuerReference>>) -> Declaration {
         self.find_issuers = find;
         self
     }
@@ -136,7 +136,7 @@ fn read(paths: &[PathBuf], is_complete: bool, read_policy: ReadPolicy) -> Result
     }
     super::credentials::check_token_files(tenants.values().flat_map(Tenant::credentials))?;
     let (default_quotas, system) = (default_quotas.map(|(declared, _)| declared), system.map(|(declared, _)| declared));
-    let find_issuers = |_: &[u8]| BTreeSet::new();
+    let find_issuers = |_: &[u8]| None;
     Ok(Declaration { tenants, default_quotas, system, origins, is_complete, unread_tenants, find_issuers })
 }
 

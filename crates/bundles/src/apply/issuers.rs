@@ -9,8 +9,9 @@ use super::error::{ApplyError, Invalid};
 use super::names::{self, text as check_text};
 use super::plan::{Action, Plan, Scope};
 use super::policies::Policy;
-use super::references::{self, Loss};
+use super::references;
 use super::roster::PEOPLE_VERSION;
+use super::routing::Transition;
 
 pub const ISSUERS_MAX: usize = 32;
 pub const ITEMS_MAX: usize = 32;
@@ -103,23 +104,6 @@ impl RoleMapping {
 }
 
 impl Issuer {
-    /// Whether it accepts tokens of the same provider, audience and subjects as another issuer.
-    pub fn overlaps(&self, other: &v1::Issuer) -> bool {
-        let is_shared = |own: &String| other.subjects.iter().any(|theirs| covers(own, theirs) || covers(theirs, own));
-        let is_same_provider = self.url == other.url || self.previous_urls.contains(&other.url);
-        is_same_provider && self.audience == other.audience && self.subjects.iter().any(is_shared)
-    }
-
-    /// The same, unless a claim that both require tells their tokens apart.
-    pub fn competes_with(&self, other: &v1::Issuer) -> bool {
-        let is_shared = |(claim, own): (&String, &Vec<String>)| {
-            let mut theirs = other.required_claims.iter().filter(|it| it.claim == *claim).peekable();
-            theirs.peek().is_none()
-                || theirs.any(|it| own.iter().any(|own| covers(own, &it.value) || covers(&it.value, own)))
-        };
-        self.overlaps(other) && self.required_claims.iter().all(is_shared)
-    }
-
     fn check(&self, name: &str) -> Result<(), Invalid> {
         let terms = self.terms(name);
         if terms.previous_urls.len() > PREVIOUS_URLS_MAX {
@@ -172,7 +156,7 @@ impl Issuer {
     }
 
     /// The terms as the ledger lists them, with the defaults filled in.
-    fn terms(&self, name: &str) -> v1::Issuer {
+    pub fn terms(&self, name: &str) -> v1::Issuer {
         let required = self.required_claims.iter().flat_map(|(claim, patterns)| {
             patterns.iter().map(|value| v1::ClaimCondition { claim: claim.clone(), value: value.clone() })
         });
@@ -271,34 +255,6 @@ fn shown(terms: &v1::Issuer) -> [(&'static str, String); 17] {
     ]
 }
 
-/// Whether a pattern may match all that another one does.
-fn covers(one: &str, other: &str) -> bool {
-    one.split_once('*').map_or(one == other, |(prefix, _)| other.starts_with(prefix))
-}
-
-/// What an issuer of `listed` loses. Of several issuers that accept a token, the first by name applies.
-fn loss<'a>(
-    old: &'a v1::Issuer,
-    declared: &'a BTreeMap<String, Issuer>,
-    listed: &[v1::Issuer],
-    prunes: bool,
-) -> Option<Loss<'a>> {
-    let is_narrowed = declared.get(&old.name).map(|new| new.terms(&old.name)).is_some_and(|new| {
-        (&new.url, &new.audience, &new.required_claims)
-            != (&old.url, &old.audience, &sorted(old.clone()).required_claims)
-            || old.subjects.iter().any(|subject| !new.subjects.iter().any(|pattern| covers(pattern, subject)))
-    });
-    let is_retired = (prunes && !declared.contains_key(&old.name)) || references::is_renamed(old, declared, listed);
-    let is_new = |name: &str| listed.iter().all(|known| known.name != name);
-    let inherits = |name: &str, issuer: &Issuer| match is_retired {
-        true => issuer.overlaps(old),
-        false => is_new(name) && issuer.competes_with(old) && (is_narrowed || *name < *old.name),
-    };
-    let heirs = declared.iter().filter(|(name, issuer)| inherits(name, issuer));
-    let heirs: Vec<&str> = heirs.map(|(name, _)| name.as_str()).collect();
-    (is_retired || !heirs.is_empty()).then_some(Loss { issuer: &old.name, is_retired, heirs })
-}
-
 pub async fn plan(
     plan: &mut Plan<'_>,
     scope: Scope<'_>,
@@ -309,7 +265,8 @@ pub async fn plan(
     let listed =
         if scope.exists { ledger.client.all_issuers(scope.list_request(), ledger.deadline).await? } else { Vec::new() };
     let mut current: BTreeMap<_, _> = listed.iter().map(|terms| (terms.name.clone(), sorted(terms.clone()))).collect();
-    let mut count = current.len();
+    let (mut count, mut steps) = (current.len(), Vec::new());
+    let before = current.clone();
     for (name, issuer) in declared {
         let (resource, terms) = (scope.resource("issuer", name), issuer.terms(name));
         let item = match current.remove(name) {
@@ -334,13 +291,17 @@ pub async fn plan(
                 resource.item(Action::Create, main.join(", "))
             }
         };
+        steps.push((plan.ends_caller(&item), name.clone(), Some(terms.clone())));
         let tenant = scope.tenant.to_owned();
         plan.request(item, v1::SetIssuerRequest { tenant, issuer: Some(terms), ..Default::default() });
     }
-    let losses: Vec<Loss<'_>> = listed.iter().filter_map(|old| loss(old, declared, &listed, plan.prunes)).collect();
-    if !losses.is_empty() {
-        references::check_losses(plan, scope, &losses, policies).await?;
+    for name in current.keys().filter(|_| plan.prunes) {
+        steps.push((plan.ends_caller(&scope.resource("issuer", name).item(Action::Remove, "")), name.clone(), None));
     }
+    // The order of `Plan::sort`.
+    steps.sort_by_key(|(is_last, ..)| *is_last);
+    let transition = Transition::new(&before, steps.into_iter().map(|(_, name, terms)| (name, terms)));
+    references::check_transition(plan, scope, &transition, policies).await?;
     for name in current.keys() {
         let request =
             v1::RemoveIssuerRequest { tenant: scope.tenant.to_owned(), name: name.clone(), ..Default::default() };

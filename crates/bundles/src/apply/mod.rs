@@ -19,6 +19,7 @@ mod references;
 mod retention;
 mod review;
 mod roster;
+mod routing;
 mod system;
 mod tenants;
 
@@ -29,6 +30,7 @@ pub use error::ApplyError;
 pub use issuers::{issuer_change_effect, mapping_text, newer_issuer_term};
 pub use plan::{Action, Change, Item, Ledger, Plan};
 pub use policies::ReadPolicy;
+pub use references::IssuerReference;
 pub use retention::{IdleTime, IdleTimeError};
 pub use review::{Review, policy_owner_warnings};
 pub use roster::{Access, PEOPLE_VERSION, Roster};

@@ -216,7 +216,7 @@ impl<'a> Plan<'a> {
     }
 
     /// Whether a change can end the caller's own credential.
-    fn ends_caller(&self, item: &Item) -> bool {
+    pub(super) fn ends_caller(&self, item: &Item) -> bool {
         let Some(caller) = self.caller.as_ref().filter(|caller| caller.tenant == item.tenant) else { return false };
         match (item.kind, item.action) {
             ("credential", Action::Remove) => item.name == caller.name,
@@ -228,6 +228,12 @@ impl<'a> Plan<'a> {
             ("issuer", Action::Update | Action::Remove) => item.name == caller.issuer,
             _ => false,
         }
+    }
+
+    /// Whether the plan has this change of a resource so far.
+    pub(super) fn has(&self, action: Action, Resource { tenant, kind, name }: Resource<'_>) -> bool {
+        let mut items = self.changes.iter().map(|change| &change.item);
+        items.any(|item| (item.action, &*item.tenant, item.kind, &*item.name) == (action, tenant, kind, name))
     }
 
     /// Adds a conflict unless the ledger's kernel version has people, which `feature` needs.

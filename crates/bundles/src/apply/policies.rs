@@ -82,7 +82,7 @@ pub async fn plan<'a>(
         plan.review.expected(scope).policies.insert(&policy.source);
         plan.change(item, activate(ledger, scope.tenant, environment.clone(), &policy.source));
     }
-    for (environment, _) in active.iter().filter(|(_, hash)| !is_hash_of(hash, PRUNED)) {
+    for (environment, _) in active.iter().filter(|(_, hash)| !is_pruned(hash)) {
         let step = activate(ledger, scope.tenant, environment.clone(), PRUNED);
         let resource = scope.resource(kind, environment);
         if is_baseline {
@@ -96,6 +96,10 @@ pub async fn plan<'a>(
         plan.unlisted(resource, "deny all calls", step);
     }
     Ok(())
+}
+
+pub fn is_pruned(hash: &[u8]) -> bool {
+    is_hash_of(hash, PRUNED)
 }
 
 fn activation(environment: &str, source: &[u8]) -> PolicyChange {

@@ -1,18 +1,44 @@
-//! The rules that name an issuer. Such a rule matches nothing without its issuer, so renaming or removing one could lift a denial.
+//! The rules that name an issuer. Such a rule matches only the tokens that get that name, so a change of issuers could lift a denial.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use assent_sdk::{ClientError, v1};
+use assent_sdk::ClientError;
 
 use super::error::ApplyError;
 use super::issuers::Issuer;
-use super::plan::{Plan, Scope};
-use super::policies::Policy;
+use super::plan::{Action, Plan, Scope};
+use super::policies::{self, Policy};
+use super::routing::{self, Transition};
+use super::system;
 use crate::diff;
 use crate::history::{self, ChangeKind};
 
-/// Returns the issuers that a policy's source names.
-pub type FindIssuers = fn(&[u8]) -> BTreeSet<String>;
+/// The issuers that one part of a policy treats alike.
+#[derive(Debug)]
+pub struct IssuerReference {
+    names: BTreeSet<String>,
+    restricts: Option<bool>,
+    /// Whether it may tell any two issuers apart.
+    is_opaque: bool,
+}
+
+impl IssuerReference {
+    /// `restricts` says whether the named issuers' callers are restricted or allowed; `None` if either may be. No names stand for any.
+    pub fn new(names: &[&str], restricts: Option<bool>) -> Self {
+        // A static credential's issuer is empty.
+        let issuers = names.iter().filter(|name| !name.is_empty()).map(|name| (*name).to_owned());
+        IssuerReference { names: issuers.collect(), restricts, is_opaque: names.is_empty() }
+    }
+
+    /// Whether a caller may escape a restriction, or gain a permission, by moving from one issuer to the other.
+    fn is_lifted_by(&self, from: &str, to: &str) -> bool {
+        let (leaves, joins) = (self.names.contains(from), self.names.contains(to));
+        leaves != joins && self.restricts.is_none_or(|restricts| restricts == leaves)
+    }
+}
+
+/// Returns the references to issuers in a policy's source; `None` if it cannot be compiled.
+pub type FindIssuers = fn(&[u8]) -> Option<Vec<IssuerReference>>;
 
 /// Adds a conflict for each declared policy that names an issuer which its tenant will not have, or whose tokens an unlisted one takes.
 pub async fn check_policies(
@@ -22,10 +48,10 @@ pub async fn check_policies(
     declared: Option<&BTreeMap<String, Issuer>>,
 ) -> Result<(), ApplyError> {
     let find = plan.declared.find_issuers;
-    let named: Vec<_> = policies.iter().map(|(environment, policy)| (environment, find(&policy.source))).collect();
-    let keeps_unlisted = scope.exists && (declared.is_none() || !plan.prunes);
+    let named: Vec<_> =
+        policies.iter().map(|(environment, policy)| (environment, find(&policy.source).unwrap_or_default())).collect();
     let mut listed = Vec::new();
-    if keeps_unlisted && named.iter().any(|(_, names)| !names.is_empty()) {
+    if scope.exists && named.iter().any(|(_, references)| !references.is_empty()) {
         match plan.ledger.client.all_issuers(scope.list_request(), plan.ledger.deadline).await {
             // A monitor's dry run cannot list them.
             Err(ClientError::Refused { code, .. }) if code == "FORBIDDEN" => return Ok(()),
@@ -33,47 +59,50 @@ pub async fn check_policies(
         }
     }
     let terms_of = |name: &str| declared.and_then(|issuers| issuers.get(name));
-    let is_replaced = |old: &v1::Issuer| declared.is_some_and(|declared| is_renamed(old, declared, &listed));
-    for (environment, names) in &named {
-        for name in names {
-            let detail = match terms_of(name) {
-                Some(terms) => {
-                    let mut kept =
-                        listed.iter().filter(|old| terms_of(&old.name).is_none() && !names.contains(&old.name));
-                    let Some(first) = kept.find(|old| old.name < *name && terms.competes_with(old)) else { continue };
-                    format!("whose tokens the unlisted issuer {} takes first; add --prune, or list it", first.name)
-                }
-                None if listed.iter().any(|old| old.name == *name && !is_replaced(old)) => continue,
-                None => "which the tenant will not have; declare it, or correct the rule".to_owned(),
+    let keeps_unlisted = declared.is_none() || !plan.prunes;
+    let kept: Vec<_> = listed.iter().filter(|old| keeps_unlisted && terms_of(&old.name).is_none()).collect();
+    let remains = |name: &String| terms_of(name).is_some() || kept.iter().any(|old| old.name == *name);
+    for (environment, references) in &named {
+        let resource = scope.resource("policy", environment);
+        let is_active = !plan.has(Action::Create, resource) && !plan.has(Action::Update, resource);
+        let mut findings = BTreeMap::new();
+        for (reference, name) in references.iter().flat_map(|it| it.names.iter().map(move |name| (it, name))) {
+            let (is_conflict, detail) = if let Some(terms) = terms_of(name).map(|issuer| issuer.terms(name)) {
+                let mut ahead = kept.iter().filter(|old| old.name < *name && !reference.names.contains(&old.name));
+                let Some(first) = ahead.find(|old| routing::overlap(old, &terms)) else { continue };
+                (true, format!("whose tokens the unlisted issuer {} takes first; name both in that rule", first.name))
+            } else if remains(name) {
+                continue;
+            } else if reference.names.iter().any(remains) && (is_active || listed.iter().any(|old| old.name == *name)) {
+                // A rule names both issuers during a rename.
+                (false, "which is removed; take it out of the rule in a later run".to_owned())
+            } else {
+                (true, "which the tenant will not have; declare it, or correct the rule".to_owned())
             };
-            plan.conflict(scope.resource("policy", environment), format!("names the issuer {name}, {detail}"));
+            if is_conflict || !findings.contains_key(name) {
+                findings.insert(name, (is_conflict, format!("names the issuer {name}, {detail}")));
+            }
+        }
+        for (is_conflict, detail) in findings.into_values() {
+            if is_conflict { plan.conflict(resource, detail) } else { plan.keep(resource, detail) }
         }
     }
     Ok(())
 }
 
-/// Whether a new issuer may take the tokens of one that the files omit, even if that is not pruned. `current` has the tenant's issuers.
-pub fn is_renamed(old: &v1::Issuer, declared: &BTreeMap<String, Issuer>, current: &[v1::Issuer]) -> bool {
-    let mut new = declared.iter().filter(|(name, _)| current.iter().all(|known| known.name != **name));
-    !declared.contains_key(&old.name) && new.any(|(_, issuer)| issuer.overlaps(old))
+/// A policy, baseline or set of runtime rules that is in force while a plan changes the issuers.
+struct Layer {
+    /// `None` if the caller cannot read it.
+    source: Option<Vec<u8>>,
+    /// If the plan activates it, the layer before it. That of a new environment is empty.
+    replaces: Option<Box<Layer>>,
 }
 
-/// An issuer that loses tokens by a plan.
-pub struct Loss<'a> {
-    pub issuer: &'a str,
-    /// Whether it is removed or renamed, so that no rule may name it any more.
-    pub is_retired: bool,
-    /// The issuers that may get its tokens.
-    pub heirs: Vec<&'a str>,
-}
-
-/// Adds a conflict for each issuer whose loss may lift a rule of the tenant or the baseline.
-pub async fn check_losses(
-    plan: &mut Plan<'_>,
+async fn layers(
+    plan: &Plan<'_>,
     scope: Scope<'_>,
-    losses: &[Loss<'_>],
     policies: Option<&BTreeMap<String, Policy>>,
-) -> Result<(), ApplyError> {
+) -> Result<BTreeMap<(&'static str, String), Layer>, ApplyError> {
     let (client, timeout) = (plan.ledger.client, plan.ledger.deadline().remaining());
     let mut active = BTreeMap::new();
     for change in history::read(client, scope.tenant, timeout).await? {
@@ -81,62 +110,154 @@ pub async fn check_losses(
         let layer = match change.kind {
             ChangeKind::Runtime => RUNTIME,
             ChangeKind::Baseline => BASELINE,
-            _ if policies.is_some_and(|declared| plan.prunes || declared.contains_key(&environment)) => continue,
+            _ if policies.is_some_and(|declared| declared.contains_key(&environment)) => DECLARED,
             _ => POLICY,
         };
         active.insert((layer, environment), change);
     }
-    let mut sources = BTreeMap::new();
+    let mut layers = BTreeMap::new();
     for (place, change) in active {
-        if let Some(version) = &change.after {
-            sources.insert(place, history::source(client, &change.tenant, version, timeout).await?);
+        let is_empty = |hash: &str| hex::decode(hash).is_ok_and(|hash| policies::is_pruned(&hash));
+        if let Some(version) = change.after.as_ref().filter(|version| !is_empty(&version.hash)) {
+            let source = history::source(client, &change.tenant, version, timeout).await?;
+            layers.insert(place, Layer { source, replaces: None });
         }
     }
-    let baselines = plan.declared.system.iter().flat_map(|system| system.baseline.iter().flatten());
-    sources
-        .extend(baselines.map(|(environment, policy)| ((BASELINE, environment.clone()), Some(policy.source.clone()))));
-    let declared = policies.into_iter().flatten();
-    sources
-        .extend(declared.map(|(environment, policy)| ((DECLARED, environment.clone()), Some(policy.source.clone()))));
-    let find = plan.declared.find_issuers;
-    for ((layer, environment), source) in sources {
+    let baselines = plan.declared.system.as_ref().and_then(|system| system.baseline.as_ref());
+    for (layer, scope, kind, declared) in
+        [(BASELINE, system::SCOPE, BASELINE, baselines), (DECLARED, scope, POLICY, policies)]
+    {
+        for (environment, policy) in declared.into_iter().flatten() {
+            let (place, resource) = ((layer, environment.clone()), scope.resource(kind, environment));
+            let before = layers.remove(&place).unwrap_or(Layer { source: Some(Vec::new()), replaces: None });
+            let is_activated = plan.has(Action::Create, resource) || plan.has(Action::Update, resource);
+            let replaces = is_activated.then(|| Box::new(before));
+            layers.insert(place, Layer { source: Some(policy.source.clone()), replaces });
+        }
+    }
+    Ok(layers)
+}
+
+/// Adds a conflict for each change of issuers that may lift a rule of the tenant or the baseline, even until the plan's next step.
+pub async fn check_transition(
+    plan: &mut Plan<'_>,
+    scope: Scope<'_>,
+    transition: &Transition,
+    policies: Option<&BTreeMap<String, Policy>>,
+) -> Result<(), ApplyError> {
+    let Transition { removed, narrowed, remapped, remaining, moves } = transition;
+    if removed.is_empty() && narrowed.is_empty() && remapped.is_empty() && moves.is_empty() {
+        return Ok(());
+    }
+    for ((layer, environment), Layer { source, replaces }) in layers(plan, scope, policies).await? {
         let place = format!("the {layer} of {environment}");
-        for Loss { issuer, is_retired, heirs } in losses {
-            let resource = scope.resource("issuer", issuer);
-            let change = match heirs.as_slice() {
-                _ if *is_retired => "be removed or renamed".to_owned(),
-                heirs => format!("lose tokens to {}", heirs.join(", ")),
-            };
-            let Some(source) = &source else {
-                let cause = format!("this credential cannot read whether it is named in {place}");
-                let advice = match layer {
-                    POLICY => "declare that policy in the files, or check it and use `assent issuer`",
-                    _ => "have that checked, and use `assent issuer`",
-                };
-                // A removal lifts a denial only if another issuer takes the tokens. Runtime rules respond to an incident.
-                if !is_retired || (heirs.is_empty() && layer != RUNTIME) {
-                    plan.keep(resource, format!("will {change}, and {cause}"));
-                } else {
-                    plan.conflict(resource, format!("cannot {change}: {cause}; {advice}"));
-                }
+        // A policy is pruned after the issuers are set, and before they are removed.
+        let is_pruned = layer == POLICY && plan.has(Action::Remove, scope.resource(POLICY, &environment));
+        let removed = if is_pruned { &BTreeSet::new() } else { removed };
+        let Some(source) = source else {
+            report_unreadable(plan, scope, (removed, moves), (layer, &place));
+            continue;
+        };
+        // Runtime rules compile only with their policy, and Rego computes its conditions, so each of their words counts.
+        let references = Some(&source).filter(|_| layer != RUNTIME).and_then(|it| (plan.declared.find_issuers)(it));
+        let words = if references.is_some() { in_rego(&source) } else { words_beside_issuer(&source) };
+        let references = references.unwrap_or_default();
+        for name in removed {
+            let is_last = |it: &IssuerReference| it.names.contains(name) && it.names.is_disjoint(remaining);
+            // `check_policies` reports the rules of a declared policy.
+            if words.contains(name) || (layer != DECLARED && references.iter().any(is_last)) {
+                let detail = format!("cannot be removed or renamed: named in {place}; change that rule first");
+                plan.conflict(scope.resource("issuer", name), detail);
+            }
+        }
+        for (from, to) in moves {
+            let cause = if !words.is_empty() || references.iter().any(|it| it.is_opaque) {
+                format!("apply cannot tell how the issuer is used in {place}; {BY_HAND}")
+            } else if references.iter().any(|it| it.is_lifted_by(from, to)) {
+                format!(
+                    "a rule in {place} tells them apart; keep the order of the issuers' names, name both in one list if the rule is meant for both, or {BY_HAND}"
+                )
+            } else if replaces.is_some() && references.iter().any(|it| it.is_lifted_by(to, from)) {
+                format!(
+                    "{place} is activated first, and allows more to it than to {to}; name both in that rule, or change the policy and the issuers in separate runs"
+                )
+            } else {
                 continue;
             };
-            let named = match layer {
-                // `check_policies` reports their rules.
-                DECLARED if *is_retired => in_rego(source),
-                // They compile only with their policy, so every word counts.
-                RUNTIME => words_beside_issuer(source),
-                _ => &find(source) | &in_rego(source),
-            };
-            if named.contains(*issuer) && (*is_retired || heirs.iter().any(|heir| !named.contains(*heir))) {
-                let advice = if *is_retired { "change that rule first" } else { "name all of them there" };
-                plan.conflict(resource, format!("cannot {change}: named in {place}; {advice}"));
-            }
+            plan.conflict(scope.resource("issuer", from), format!("cannot lose tokens to {to}: {cause}"));
+        }
+        if let Some(outgoing) = &replaces {
+            check_order(plan, scope, transition, (outgoing.source.as_deref(), &source), &place);
         }
     }
     Ok(())
 }
 
+/// A new policy is activated first. If the plan stopped there, it would apply to callers that the plan has yet to exclude or remap.
+fn check_order(
+    plan: &mut Plan<'_>,
+    scope: Scope<'_>,
+    Transition { removed, narrowed, remapped, .. }: &Transition,
+    (outgoing, incoming): (Option<&[u8]>, &[u8]),
+    place: &str,
+) {
+    for name in remapped {
+        let advice =
+            "activate rules for both the old and the new values, then change it in a run that changes no policy";
+        let detail = format!("cannot change its subjects or recorded claims: {place} is activated first; {advice}");
+        plan.conflict(scope.resource("issuer", name), detail);
+    }
+    let find = plan.declared.find_issuers;
+    let references = |source: &[u8]| {
+        let computed = (!in_rego(source).is_empty()).then(|| IssuerReference::new(&[], None));
+        find(source).into_iter().flatten().chain(computed).collect::<Vec<_>>()
+    };
+    let after = references(incoming);
+    // A rule about other issuers can exclude this one by omission.
+    let cause = match outgoing.map(references) {
+        _ if !after.is_empty() => "has rules about issuers",
+        None => "this credential cannot read whether it drops a rule about issuers",
+        Some(before) if before.is_empty() => return,
+        Some(_) => "drops the rules about issuers",
+    };
+    for name in removed.union(narrowed) {
+        let (change, advice) = match (narrowed.contains(name), after.iter().any(|it| it.names.contains(name))) {
+            (true, true) => {
+                ("narrowed", "narrow it in a run that changes no policy, after one that adds and names any successor")
+            }
+            (true, false) => ("narrowed", "narrow it first, in a run that changes no policy"),
+            (false, true) => ("removed", "apply without --prune first"),
+            (false, false) => ("removed", "remove it first with `assent issuer remove`"),
+        };
+        let detail = format!("cannot be {change}: {place} is activated first, and {cause}; {advice}");
+        plan.conflict(scope.resource("issuer", name), detail);
+    }
+}
+
+fn report_unreadable(
+    plan: &mut Plan<'_>,
+    scope: Scope<'_>,
+    (removed, moves): (&BTreeSet<String>, &BTreeSet<(String, String)>),
+    (layer, place): (&str, &str),
+) {
+    let cause = format!("this credential cannot read whether it is named in {place}");
+    let advice = if layer == POLICY { "declare that policy in the files" } else { "use a credential that can" };
+    for (from, to) in moves {
+        let detail = format!("cannot lose tokens to {to}: {cause}; {advice}, or {BY_HAND}");
+        plan.conflict(scope.resource("issuer", from), detail);
+    }
+    for name in removed.iter().filter(|name| moves.iter().all(|(from, _)| from != *name)) {
+        // No other issuer takes its tokens, so no denial is lifted. But runtime rules respond to an incident.
+        let resource = scope.resource("issuer", name);
+        if layer == RUNTIME {
+            plan.conflict(resource, format!("cannot be removed: {cause}; {advice}, or {BY_HAND}"));
+        } else {
+            plan.keep(resource, format!("will be removed, and {cause}"));
+        }
+    }
+}
+
+const BY_HAND: &str = "if the change is intended, make it with `assent issuer`";
 const POLICY: &str = "policy";
 const RUNTIME: &str = "runtime rules";
 const DECLARED: &str = "declared policy";
@@ -148,7 +269,8 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
 
 /// The words of a source that mentions an issuer at all.
 fn words_beside_issuer(source: &[u8]) -> BTreeSet<String> {
-    let text = String::from_utf8_lossy(source);
+    let files = diff::files(source);
+    let text = files.values().map(String::as_str).collect::<Vec<_>>().join("\n");
     if text.contains("issuer") { words(&text).map(str::to_owned).collect() } else { BTreeSet::new() }
 }
 

@@ -286,14 +286,21 @@ impl Cel {
         read
     }
 
-    /// The names that it compares `identity.issuer` with. The empty one stands for a caller without an issuer.
-    pub(super) fn issuers(&self) -> impl Iterator<Item = &str> {
-        let is_issuer = |expr: &&Expr| matches!(expr.kind, Kind::Name(Name::Issuer));
-        let tests = self.nodes().filter(|expr| matches!(expr.kind, Kind::Compare(..) | Kind::In(..)));
-        let operands = tests.map(Expr::parts).filter(move |parts| parts.iter().any(is_issuer)).flatten();
-        let items =
-            operands.flat_map(|expr| if matches!(expr.kind, Kind::List(_)) { expr.parts() } else { vec![expr] });
-        items.filter_map(Expr::literal).filter(|name| !name.is_empty())
+    /// For each use of `identity.issuer`, the names that it is tested for; none unless it is an equality or `in` with literals.
+    pub(super) fn issuers(&self) -> Vec<Vec<&str>> {
+        let is_issuer = |expr: &Expr| matches!(expr.kind, Kind::Name(Name::Issuer));
+        let tested = self.nodes().filter_map(|expr| match &expr.kind {
+            Kind::Compare(Compare::Equal | Compare::NotEqual, a, b) if is_issuer(a) || is_issuer(b) => {
+                Some(vec![a.literal().or(b.literal())?])
+            }
+            Kind::In(item, list) if is_issuer(item) && matches!(list.kind, Kind::List(_)) => {
+                list.parts().into_iter().map(Expr::literal).collect()
+            }
+            _ => None,
+        });
+        let mut uses: Vec<_> = tested.collect();
+        uses.resize(self.nodes().filter(|expr| is_issuer(expr)).count(), Vec::new());
+        uses
     }
 
     /// Whether it reads the caller's verified identity.

@@ -36,8 +36,13 @@ pub async fn run(context: &Context, args: ApplyArgs) -> Result<ExitCode, CliErro
     let declared = Declaration::read(&args.files, args.all_tenants, read_policy)?;
     #[cfg(feature = "policy")]
     let declared = declared.with_issuers_of_policies(|source| {
-        let bundle = assent_kernel::bundle::compile(source);
-        bundle.iter().flat_map(|bundle| bundle.issuers()).map(str::to_owned).collect()
+        let bundle = assent_kernel::bundle::compile(source).ok()?;
+        Some(
+            bundle
+                .issuer_references()
+                .map(|(names, restricts)| apply::IssuerReference::new(&names, restricts))
+                .collect(),
+        )
     });
     let (client, deadline) = (context.client()?, || context.deadline());
     let ledger = Ledger::new(&client, &deadline, bundle::note_activation);
