@@ -170,14 +170,15 @@ async fn a_plan_that_stops_after_its_policy_grants_nothing_to_callers_that_it_ex
     let remapped = |term: &str| format!("k8s: {}", wide.replace("audience:", &format!("{term}, audience:")));
     let (operator, admin) = ("--dry-run --prune", "--dry-run --prune --token-file admin.token");
     for (issuers, (name, decision), environment, flags, expected) in [
-        (format!("new: {moved}"), ("new", "deny"), "prod", admin, "has rules about issuers; remove it first"),
-        (format!("new: {moved}"), ("new", "deny"), "prod", operator, "has rules about issuers; remove it first"),
+        (format!("new: {moved}"), ("new", "deny"), "prod", admin, "stopped there; remove it first"),
+        (format!("new: {moved}"), ("new", "deny"), "prod", operator, "stopped there; remove it first"),
         (format!("k8s: {narrow}"), ("k8s", "allow"), "prod", operator, "k8s: cannot be narrowed"),
         (format!("k8s: {narrow}"), ("k8s", "deny"), "prod", admin, " 0 conflicts"),
         (format!("k8s: {wide}"), ("k8s", "allow"), "prod", admin, " 0 conflicts"),
-        (remapped("subject_prefix: 'k:'"), ("k8s", "allow"), "prod", admin, "cannot change its subjects"),
-        (remapped("recorded_claims: {groups: ref}"), ("k8s", "allow"), "prod", admin, "cannot change its subjects"),
+        (remapped("subject_prefix: 'k:'"), ("k8s", "allow"), "prod", admin, "other subjects or claims"),
+        (remapped("recorded_claims: {groups: ref}"), ("k8s", "allow"), "prod", admin, "other subjects or claims"),
         (remapped("recorded_claims: {branch: ref}"), ("k8s", "allow"), "prod", admin, " 0 conflicts"),
+        (remapped("subject_prefix: 'k:'").replace("k8s:", "a:"), ("[a, k8s]", "deny"), "prod", admin, "other subjects"),
         (format!("later: {wide}"), ("later", "deny"), "fresh", admin, "allows more to it than to later"),
     ] {
         write(name, decision);
@@ -185,9 +186,15 @@ async fn a_plan_that_stops_after_its_policy_grants_nothing_to_callers_that_it_ex
         assert!(plan.out.contains(expected), "{issuers}, {name}: {}{}", plan.out, plan.err);
     }
 
-    fs::write(real.dir().join("p.yaml"), "form: short\ntools: [pay]\nrules: [{decision: allow}]").unwrap();
-    for (flags, cause) in [(admin, "drops the rules about issuers"), (operator, "cannot read whether it drops")] {
-        let plan = apply("", "prod", flags).await.out;
+    let policy = "form: short\ntools: [pay]\nrules: [{condition: has(identity.claims.branch), decision: deny}]";
+    fs::write(real.dir().join("p.yaml"), policy).unwrap();
+    for (issuers, environment, cause) in [
+        (String::new(), "prod", "k8s: cannot be removed"),
+        (format!("k8s: {narrow}"), "prod", "k8s: cannot be narrowed"),
+        (remapped("recorded_claims: {branch: ref}"), "prod", "other subjects or claims"),
+        (remapped("subject_prefix: 'k:'"), "fresh", "while the policy of prod changes"),
+    ] {
+        let plan = apply(&issuers, environment, admin).await.out;
         assert!(plan.contains(cause), "{plan}");
     }
 

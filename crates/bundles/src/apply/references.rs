@@ -94,8 +94,8 @@ pub async fn check_policies(
 struct Layer {
     /// `None` if the caller cannot read it.
     source: Option<Vec<u8>>,
-    /// If the plan activates it, the layer before it. That of a new environment is empty.
-    replaces: Option<Box<Layer>>,
+    /// Whether the plan activates it.
+    is_activated: bool,
 }
 
 async fn layers(
@@ -110,7 +110,7 @@ async fn layers(
         let layer = match change.kind {
             ChangeKind::Runtime => RUNTIME,
             ChangeKind::Baseline => BASELINE,
-            _ if policies.is_some_and(|declared| declared.contains_key(&environment)) => DECLARED,
+            _ if policies.is_some_and(|declared| declared.contains_key(&environment)) => continue,
             _ => POLICY,
         };
         active.insert((layer, environment), change);
@@ -120,7 +120,7 @@ async fn layers(
         let is_empty = |hash: &str| hex::decode(hash).is_ok_and(|hash| policies::is_pruned(&hash));
         if let Some(version) = change.after.as_ref().filter(|version| !is_empty(&version.hash)) {
             let source = history::source(client, &change.tenant, version, timeout).await?;
-            layers.insert(place, Layer { source, replaces: None });
+            layers.insert(place, Layer { source, is_activated: false });
         }
     }
     let baselines = plan.declared.system.as_ref().and_then(|system| system.baseline.as_ref());
@@ -128,11 +128,9 @@ async fn layers(
         [(BASELINE, system::SCOPE, BASELINE, baselines), (DECLARED, scope, POLICY, policies)]
     {
         for (environment, policy) in declared.into_iter().flatten() {
-            let (place, resource) = ((layer, environment.clone()), scope.resource(kind, environment));
-            let before = layers.remove(&place).unwrap_or(Layer { source: Some(Vec::new()), replaces: None });
+            let resource = scope.resource(kind, environment);
             let is_activated = plan.has(Action::Create, resource) || plan.has(Action::Update, resource);
-            let replaces = is_activated.then(|| Box::new(before));
-            layers.insert(place, Layer { source: Some(policy.source.clone()), replaces });
+            layers.insert((layer, environment.clone()), Layer { source: Some(policy.source.clone()), is_activated });
         }
     }
     Ok(layers)
@@ -145,15 +143,18 @@ pub async fn check_transition(
     transition: &Transition,
     policies: Option<&BTreeMap<String, Policy>>,
 ) -> Result<(), ApplyError> {
-    let Transition { removed, narrowed, remapped, remaining, moves } = transition;
-    if removed.is_empty() && narrowed.is_empty() && remapped.is_empty() && moves.is_empty() {
+    let Transition { removed, narrowed, remapped, with_other_claims, remaining, moves } = transition;
+    if moves.is_empty() && [removed, narrowed, remapped, with_other_claims].iter().all(|names| names.is_empty()) {
         return Ok(());
     }
-    for ((layer, environment), Layer { source, replaces }) in layers(plan, scope, policies).await? {
+    for ((layer, environment), Layer { source, is_activated }) in layers(plan, scope, policies).await? {
         let place = format!("the {layer} of {environment}");
         // A policy is pruned after the issuers are set, and before they are removed.
         let is_pruned = layer == POLICY && plan.has(Action::Remove, scope.resource(POLICY, &environment));
         let removed = if is_pruned { &BTreeSet::new() } else { removed };
+        if is_activated || is_pruned {
+            check_remapping(plan, scope, transition, source.as_deref(), &place);
+        }
         let Some(source) = source else {
             report_unreadable(plan, scope, (removed, moves), (layer, &place));
             continue;
@@ -177,7 +178,7 @@ pub async fn check_transition(
                 format!(
                     "a rule in {place} tells them apart; keep the order of the issuers' names, name both in one list if the rule is meant for both, or {BY_HAND}"
                 )
-            } else if replaces.is_some() && references.iter().any(|it| it.is_lifted_by(to, from)) {
+            } else if is_activated && references.iter().any(|it| it.is_lifted_by(to, from)) {
                 format!(
                     "{place} is activated first, and allows more to it than to {to}; name both in that rule, or change the policy and the issuers in separate runs"
                 )
@@ -186,51 +187,45 @@ pub async fn check_transition(
             };
             plan.conflict(scope.resource("issuer", from), format!("cannot lose tokens to {to}: {cause}"));
         }
-        if let Some(outgoing) = &replaces {
-            check_order(plan, scope, transition, (outgoing.source.as_deref(), &source), &place);
+        if is_activated {
+            check_narrowing(plan, scope, transition, &references, &place);
         }
     }
     Ok(())
 }
 
-/// A new policy is activated first. If the plan stopped there, it would apply to callers that the plan has yet to exclude or remap.
-fn check_order(
-    plan: &mut Plan<'_>,
-    scope: Scope<'_>,
-    Transition { removed, narrowed, remapped, .. }: &Transition,
-    (outgoing, incoming): (Option<&[u8]>, &[u8]),
-    place: &str,
-) {
-    for name in remapped {
-        let advice =
-            "activate rules for both the old and the new values, then change it in a run that changes no policy";
-        let detail = format!("cannot change its subjects or recorded claims: {place} is activated first; {advice}");
+/// A run can stop between a policy and the issuers, which leaves rules with subjects and claims that they were not written for.
+fn check_remapping(plan: &mut Plan<'_>, scope: Scope<'_>, transition: &Transition, source: Option<&[u8]>, place: &str) {
+    // A `match` fails closed on a missing claim, but an expression can test for it.
+    let reads_claims = source.is_none_or(|source| diff::files(source).values().any(|text| text.contains("identity")));
+    let with_other_claims = transition.with_other_claims.iter().filter(|_| reads_claims);
+    for name in transition.remapped.iter().chain(with_other_claims).collect::<BTreeSet<_>>() {
+        let advice = "do that in a run that changes no policy, while the rules cover both the old and the new values";
+        let detail = format!("cannot give its agents other subjects or claims while {place} changes; {advice}");
         plan.conflict(scope.resource("issuer", name), detail);
     }
-    let find = plan.declared.find_issuers;
-    let references = |source: &[u8]| {
-        let computed = (!in_rego(source).is_empty()).then(|| IssuerReference::new(&[], None));
-        find(source).into_iter().flatten().chain(computed).collect::<Vec<_>>()
-    };
-    let after = references(incoming);
-    // A rule about other issuers can exclude this one by omission.
-    let cause = match outgoing.map(references) {
-        _ if !after.is_empty() => "has rules about issuers",
-        None => "this credential cannot read whether it drops a rule about issuers",
-        Some(before) if before.is_empty() => return,
-        Some(_) => "drops the rules about issuers",
-    };
-    for name in removed.union(narrowed) {
-        let (change, advice) = match (narrowed.contains(name), after.iter().any(|it| it.names.contains(name))) {
-            (true, true) => {
+}
+
+/// A new policy is activated first. If the run stopped there, it would apply to agents that the plan has yet to exclude.
+fn check_narrowing(
+    plan: &mut Plan<'_>,
+    scope: Scope<'_>,
+    transition: &Transition,
+    references: &[IssuerReference],
+    place: &str,
+) {
+    for name in &transition.narrowed {
+        let is_named = references.iter().any(|it| it.names.contains(name));
+        let (change, advice) = match (transition.removed.contains(name), is_named) {
+            (false, true) => {
                 ("narrowed", "narrow it in a run that changes no policy, after one that adds and names any successor")
             }
-            (true, false) => ("narrowed", "narrow it first, in a run that changes no policy"),
-            (false, true) => ("removed", "apply without --prune first"),
-            (false, false) => ("removed", "remove it first with `assent issuer remove`"),
+            (false, false) => ("narrowed", "narrow it first, in a run that changes no policy"),
+            (true, true) => ("removed", "apply without --prune first"),
+            (true, false) => ("removed", "remove it first with `assent issuer remove`"),
         };
-        let detail = format!("cannot be {change}: {place} is activated first, and {cause}; {advice}");
-        plan.conflict(scope.resource("issuer", name), detail);
+        let cause = format!("{place} is activated first, and would apply to its agents if the run stopped there");
+        plan.conflict(scope.resource("issuer", name), format!("cannot be {change}: {cause}; {advice}"));
     }
 }
 

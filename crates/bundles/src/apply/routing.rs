@@ -35,10 +35,12 @@ const SCALAR_CLAIMS: [&str; 13] = [
 pub struct Transition {
     /// The issuers that it removes.
     pub removed: BTreeSet<String>,
-    /// The issuers that stay, and may refuse agents that they accept now.
+    /// The issuers that may refuse agents which they accept now, or are removed with them.
     pub narrowed: BTreeSet<String>,
-    /// The issuers that stay, and derive their agents' subject or a recorded claim differently.
+    /// The issuers whose agents get their subject or a recorded claim from another source, from them or from a successor.
     pub remapped: BTreeSet<String>,
+    /// Those whose agents get other recorded claims in any way.
+    pub with_other_claims: BTreeSet<String>,
     /// The issuers that exist afterwards.
     pub remaining: BTreeSet<String>,
     /// Each issuer with another one that may get some of its tokens, also if the plan stops halfway.
@@ -64,20 +66,26 @@ impl Transition {
             }
         }
         let removed = before.keys().filter(|name| !now.contains_key(*name)).cloned().collect();
+        let of_agents = || before.values().filter(|old| old.roles.iter().any(|it| it.role == "agent"));
+        let is_kept = |old: &&v1::Issuer| now.get(&old.name).is_some_and(|new| *old == new || includes(new, old));
+        let narrowed = of_agents().filter(|old| !is_kept(old)).map(|old| old.name.clone()).collect();
         let changed = |differs: fn(&v1::Issuer, &v1::Issuer) -> bool| {
-            let is_changed = |old: &&v1::Issuer| now.get(&old.name).is_some_and(|new| *old != new && differs(new, old));
-            before.values().filter(is_changed).map(|old| old.name.clone()).collect()
+            let takes = |new: &v1::Issuer, old: &v1::Issuer| {
+                new.name == old.name || moves.contains(&(old.name.clone(), new.name.clone()))
+            };
+            let is_changed = |old: &&v1::Issuer| now.values().any(|new| takes(new, old) && differs(new, old));
+            of_agents().filter(is_changed).map(|old| old.name.clone()).collect()
         };
-        let (narrowed, remapped) = (changed(|new, old| !includes(new, old)), changed(remaps));
-        Transition { removed, narrowed, remapped, remaining: now.into_keys().collect(), moves }
+        let (remapped, with_other_claims) =
+            (changed(remaps), changed(|new, old| new.recorded_claims != old.recorded_claims));
+        Transition { removed, narrowed, remapped, with_other_claims, remaining: now.into_keys().collect(), moves }
     }
 }
 
-/// A claim that is added or dropped does not count, because a rule fails closed on a missing claim.
 fn remaps(new: &v1::Issuer, old: &v1::Issuer) -> bool {
     let differs = |own: &v1::RecordedClaim| new.recorded_claims.iter().any(|it| it.name == own.name && it != own);
-    let has_other_subjects = (&old.subject_claim, &old.subject_prefix) != (&new.subject_claim, &new.subject_prefix);
-    old.roles.iter().any(|it| it.role == "agent") && (has_other_subjects || old.recorded_claims.iter().any(differs))
+    (&old.subject_claim, &old.subject_prefix) != (&new.subject_claim, &new.subject_prefix)
+        || old.recorded_claims.iter().any(differs)
 }
 
 /// Whether `new` surely accepts every agent that `old` does. No other role requests decisions.
