@@ -144,7 +144,8 @@ pub async fn check_transition(
     policies: Option<&BTreeMap<String, Policy>>,
 ) -> Result<(), ApplyError> {
     let Transition { removed, narrowed, remapped, with_other_claims, remaining, moves } = transition;
-    if moves.is_empty() && [removed, narrowed, remapped, with_other_claims].iter().all(|names| names.is_empty()) {
+    if removed.is_empty() && narrowed.is_empty() && [moves, remapped, with_other_claims].iter().all(|it| it.is_empty())
+    {
         return Ok(());
     }
     for ((layer, environment), Layer { source, is_activated }) in layers(plan, scope, policies).await? {
@@ -152,9 +153,7 @@ pub async fn check_transition(
         // A policy is pruned after the issuers are set, and before they are removed.
         let is_pruned = layer == POLICY && plan.has(Action::Remove, scope.resource(POLICY, &environment));
         let removed = if is_pruned { &BTreeSet::new() } else { removed };
-        if is_activated || is_pruned {
-            check_remapping(plan, scope, transition, source.as_deref(), &place);
-        }
+        check_remapping(plan, scope, transition, (source.as_deref(), is_activated || is_pruned), &place);
         let Some(source) = source else {
             report_unreadable(plan, scope, (removed, moves), (layer, &place));
             continue;
@@ -194,15 +193,29 @@ pub async fn check_transition(
     Ok(())
 }
 
-/// A run can stop between a policy and the issuers, which leaves rules with subjects and claims that they were not written for.
-fn check_remapping(plan: &mut Plan<'_>, scope: Scope<'_>, transition: &Transition, source: Option<&[u8]>, place: &str) {
+/// Rules must not get subjects and claims that they were not written for: from another issuer, or if a run that changes them stops.
+fn check_remapping(
+    plan: &mut Plan<'_>,
+    scope: Scope<'_>,
+    transition: &Transition,
+    (source, is_changed): (Option<&[u8]>, bool),
+    place: &str,
+) {
     // A `match` fails closed on a missing claim, but an expression can test for it.
     let reads_claims = source.is_none_or(|source| diff::files(source).values().any(|text| text.contains("identity")));
     let with_other_claims = transition.with_other_claims.iter().filter(|_| reads_claims);
-    for name in transition.remapped.iter().chain(with_other_claims).collect::<BTreeSet<_>>() {
-        let advice = "do that in a run that changes no policy, while the rules cover both the old and the new values";
-        let detail = format!("cannot give its agents other subjects or claims while {place} changes; {advice}");
-        plan.conflict(scope.resource("issuer", name), detail);
+    for (from, to) in transition.remapped.iter().chain(with_other_claims).collect::<BTreeSet<_>>() {
+        let detail = if from != to {
+            let advice = "map both alike and change that in a later run";
+            format!("cannot lose tokens to {to}, which gives {place} other subjects or claims; {advice}, or {BY_HAND}")
+        } else if is_changed {
+            let advice =
+                "do that in a run that changes no policy, while the rules cover both the old and the new values";
+            format!("cannot give its agents other subjects or claims while {place} changes; {advice}")
+        } else {
+            continue;
+        };
+        plan.conflict(scope.resource("issuer", from), detail);
     }
 }
 

@@ -37,10 +37,10 @@ pub struct Transition {
     pub removed: BTreeSet<String>,
     /// The issuers that may refuse agents which they accept now, or are removed with them.
     pub narrowed: BTreeSet<String>,
-    /// The issuers whose agents get their subject or a recorded claim from another source, from them or from a successor.
-    pub remapped: BTreeSet<String>,
-    /// Those whose agents get other recorded claims in any way.
-    pub with_other_claims: BTreeSet<String>,
+    /// Each issuer of agents with one that may give them a subject or a recorded claim from another source: itself or a successor.
+    pub remapped: BTreeSet<(String, String)>,
+    /// The same for any difference in the recorded claims.
+    pub with_other_claims: BTreeSet<(String, String)>,
     /// The issuers that exist afterwards.
     pub remaining: BTreeSet<String>,
     /// Each issuer with another one that may get some of its tokens, also if the plan stops halfway.
@@ -70,11 +70,10 @@ impl Transition {
         let is_kept = |old: &&v1::Issuer| now.get(&old.name).is_some_and(|new| *old == new || includes(new, old));
         let narrowed = of_agents().filter(|old| !is_kept(old)).map(|old| old.name.clone()).collect();
         let changed = |differs: fn(&v1::Issuer, &v1::Issuer) -> bool| {
-            let takes = |new: &v1::Issuer, old: &v1::Issuer| {
-                new.name == old.name || moves.contains(&(old.name.clone(), new.name.clone()))
-            };
-            let is_changed = |old: &&v1::Issuer| now.values().any(|new| takes(new, old) && differs(new, old));
-            of_agents().filter(is_changed).map(|old| old.name.clone()).collect()
+            let all = of_agents().flat_map(|old| before.values().chain(now.values()).map(move |new| (old, new)));
+            let pairs =
+                all.filter(|(old, new)| differs(new, old)).map(|(old, new)| (old.name.clone(), new.name.clone()));
+            pairs.filter(|pair| pair.0 == pair.1 || moves.contains(pair)).collect()
         };
         let (remapped, with_other_claims) =
             (changed(remaps), changed(|new, old| new.recorded_claims != old.recorded_claims));
