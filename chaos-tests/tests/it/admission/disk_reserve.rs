@@ -136,7 +136,13 @@ async fn a_leader_with_space_appends_nothing_that_its_full_followers_would_refus
         real.cluster.start(node).unwrap();
         health::wait(real.cluster.nodes()[node].ports.http, "/metrics", "assent_disk_full 1").await;
     }
-    await_refusal(&real, "too many followers").await;
+    // Until the leader has had both warnings, a call counts as in flight, and the followers accept it.
+    let (node, until) = (connect(&real, 0).await, Deadline::after(3 * CALL_MAX));
+    let is_refusal = |status: Status| status.message().contains("too many followers");
+    while !node.evaluate(&token_of(TENANT), call(0)).await.err().is_some_and(is_refusal) {
+        assert!(!until.has_passed(), "the leader still appends");
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
     let admin = real.cluster.client().unwrap().with_token(&token_of("admin"), Some(TENANT.into())).unwrap();
     admin.set_kill_switch(kill_switch("tenant", "", true), deadline()).await.unwrap();
 }
