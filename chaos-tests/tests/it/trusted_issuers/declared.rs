@@ -180,6 +180,7 @@ async fn a_plan_that_stops_after_its_policy_grants_nothing_to_callers_that_it_ex
         (remapped("recorded_claims: {branch: ref}"), ("k8s", "allow"), "prod", admin, " 0 conflicts"),
         (remapped("subject_prefix: 'k:'").replace("k8s:", "a:"), ("k8s", "deny"), "prod", admin, "map both alike"),
         (format!("a: {wide}"), ("[a, k8s], claims: {namespace: dev}", "deny"), "prod", admin, "map both alike"),
+        (format!("k8s: {wide}"), ("k8s, claims: {namespace: dev}", "allow"), "prod", admin, "other subjects or claims"),
         (format!("later: {wide}"), ("later", "deny"), "fresh", admin, "allows more to it than to later"),
     ] {
         write(name, decision);

@@ -153,7 +153,7 @@ pub async fn check_transition(
         // A policy is pruned after the issuers are set, and before they are removed.
         let is_pruned = layer == POLICY && plan.has(Action::Remove, scope.resource(POLICY, &environment));
         let removed = if is_pruned { &BTreeSet::new() } else { removed };
-        check_remapping(plan, scope, transition, (source.as_deref(), is_activated, is_pruned), &place);
+        check_remapping(plan, scope, transition, (source.as_deref(), is_activated || is_pruned), &place);
         let Some(source) = source else {
             report_unreadable(plan, scope, (removed, moves), (layer, &place));
             continue;
@@ -198,19 +198,17 @@ fn check_remapping(
     plan: &mut Plan<'_>,
     scope: Scope<'_>,
     transition: &Transition,
-    (source, is_activated, is_pruned): (Option<&[u8]>, bool, bool),
+    (source, is_changed): (Option<&[u8]>, bool),
     place: &str,
 ) {
-    let mentions = |word: &str| source.is_none_or(|source| diff::files(source).values().any(|it| it.contains(word)));
-    let (in_expression, in_match) = (mentions("identity"), mentions("claims"));
-    // A new `match` fails closed until its issuer records the claim, but an expression can test for a missing one.
-    let is_read = |(from, to): &&(String, String)| in_expression || (in_match && (from != to || !is_activated));
-    let with_other_claims = transition.with_other_claims.iter().filter(is_read);
+    let mentions_claims = |text: &String| text.contains("claims") || text.contains("identity");
+    let reads_claims = source.is_none_or(|source| diff::files(source).values().any(mentions_claims));
+    let with_other_claims = transition.with_other_claims.iter().filter(|_| reads_claims);
     for (from, to) in transition.remapped.iter().chain(with_other_claims).collect::<BTreeSet<_>>() {
         let detail = if from != to {
             let advice = "map both alike and change that in a later run";
             format!("cannot lose tokens to {to}, which gives {place} other subjects or claims; {advice}, or {BY_HAND}")
-        } else if is_activated || is_pruned {
+        } else if is_changed {
             let advice =
                 "do that in a run that changes no policy, while the rules cover both the old and the new values";
             format!("cannot give its agents other subjects or claims while {place} changes; {advice}")
