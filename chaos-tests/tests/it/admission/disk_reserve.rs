@@ -143,6 +143,7 @@ async fn a_leader_with_space_appends_nothing_that_its_full_followers_would_refus
         assert!(!until.has_passed(), "the leader still appends");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
+    await_refusal(&real, "too many followers").await;
     let admin = real.cluster.client().unwrap().with_token(&token_of("admin"), Some(TENANT.into())).unwrap();
     admin.set_kill_switch(kill_switch("tenant", "", true), deadline()).await.unwrap();
 }
