@@ -22,7 +22,7 @@ pub(super) struct CallOutcome<'a> {
     pub(super) template: FactRow,
 }
 
-/// Empties the tables whose facts were defined anew, creates the missing ones of `facts`, and returns the names of both.
+/// Empties the tables of redefined facts, creates the missing ones of `facts`, and returns the names of both.
 pub(super) fn prepare<'a>(
     record: &mut FactsRecord,
     view: &FactView,

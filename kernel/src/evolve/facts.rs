@@ -123,7 +123,7 @@ fn adopt(
     }
 }
 
-/// The bundle lacks a call's tool. It may have been renamed, so the call holds each of the `facts` that is newer than its decision.
+/// A call whose tool is not in the bundle can be any write, so it holds each of the `facts` that is newer than its decision.
 fn hold_renamed<'a>(
     record: &mut FactsRecord,
     view: &FactView,
