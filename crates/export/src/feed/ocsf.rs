@@ -21,6 +21,26 @@ const REVIEWER: (u8, &str) = (99, "Automated reviewer");
 /// Body fields that a SIEM has no use for: the hash of a token, and the secret that links a tenant to its opaque id.
 const WITHHELD_FIELDS: [&str; 2] = ["token_hash", "blind"];
 
+/// Stores such as Arrow and Elasticsearch need one type for each path. Of two body fields with one name and different types, the rarer gets
+/// another name: the entry type, the field, and its name in the feed.
+const RENAMED_FIELDS: [(&str, &str, &str); 15] = [
+    (kind::AGENT_KEY_ROTATED, "signature", "signature_value"),
+    (kind::APPROVAL_SIGNED, "conditions", "conditions_commitment"),
+    (kind::BUNDLE_RUNTIME, "rules", "rule_count"),
+    (kind::EXPIRY_SWEPT, "tokens", "token_count"),
+    (kind::ISSUER_SET, "policy_roles", "policy_role_mappings"),
+    (kind::ISSUER_SET, "roles", "role_mappings"),
+    (kind::KERNEL_ACTIVATED, "previous", "previous_version"),
+    (kind::KEY_ENDORSED, "signature", "signature_value"),
+    (kind::KEY_RETIRED, "signature", "signature_value"),
+    (kind::LEDGER_CREATED, "signature", "signature_value"),
+    (kind::OPERATOR_RECOVERED, "signature", "signature_value"),
+    (kind::ORCHESTRATION_ADJUSTED, "approval", "needs_approval"),
+    (kind::ORCHESTRATION_ADJUSTED, "rules", "rule_ids"),
+    (kind::SIGNERS_CHANGED, "key", "approver_key"),
+    (kind::SIGNERS_REQUESTED, "key", "approver_key"),
+];
+
 /// The content of a payload, if the user has chosen to send payloads.
 pub enum Content {
     Bytes(Vec<u8>),
@@ -80,7 +100,7 @@ impl Event {
             parts.into_iter().filter_map(|part| if let Value::Object(part) = part { Some(part) } else { None });
         let mut value = Value::Object(fields.flatten().collect());
         prune(&mut value);
-        set(&mut value, "/unmapped", "body", body);
+        set(&mut value, "/unmapped", "body", renamed(entry.kind, body));
         Ok(Event { mark, severity: assessment.severity, line: value.to_string(), value })
     }
 
@@ -114,6 +134,15 @@ impl Event {
         self.line = self.value.to_string();
         true
     }
+}
+
+fn renamed(kind: &str, mut body: Value) -> Value {
+    for (_, name, new_name) in RENAMED_FIELDS.into_iter().filter(|(own, ..)| *own == kind) {
+        if let Some(field) = body.as_object_mut().and_then(|fields| fields.remove(name)) {
+            set(&mut body, "", new_name, field);
+        }
+    }
+    body
 }
 
 /// The class, the activity and a summary.

@@ -1,6 +1,7 @@
 //! Tests of the mapping. `tests/siem/check.sh` validates its output against OCSF's schema.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem::{Discriminant, discriminant};
 
 use super::*;
 
@@ -53,6 +54,22 @@ fn every_entry_type_has_a_mapping() {
     if let Some(path) = std::env::var_os("ASSENT_FEED_SAMPLES") {
         std::fs::write(path, samples + future.line() + "\n").unwrap();
     }
+}
+
+#[test]
+fn each_path_has_one_type_in_all_events() {
+    fn note(value: &Value, path: String, types: &mut BTreeMap<String, Discriminant<Value>>) {
+        assert_eq!(*types.entry(path.clone()).or_insert(discriminant(value)), discriminant(value), "{path}");
+        value.as_array().into_iter().flatten().for_each(|item| note(item, format!("{path}[]"), types));
+        value.as_object().into_iter().flatten().for_each(|(name, field)| note(field, format!("{path}.{name}"), types));
+    }
+    let mut types = BTreeMap::new();
+    for line in VECTORS.lines() {
+        let vector: Value = serde_json::from_str(line).unwrap();
+        let kind = vector["name"].as_str().unwrap().rsplit_once('-').unwrap().0;
+        note(&parsed(&event(kind, vector["value"].clone(), &[Content::Erased])), String::new(), &mut types);
+    }
+    assert!(RENAMED_FIELDS.iter().all(|(.., name)| types.contains_key(&format!(".unmapped.body.{name}"))));
 }
 
 #[test]
