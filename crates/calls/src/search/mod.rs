@@ -3,15 +3,23 @@
 mod decode;
 mod fold;
 
+use std::collections::BTreeSet;
+
+use assent_ledger::hash::sha256;
+use unicode_normalization::UnicodeNormalization;
+
 use crate::limits::{DECODINGS_MAX, EXCERPT_CHARS, SEARCH_TEXT_BYTES_MAX, SEARCH_TEXTS_MAX};
 use fold::fold;
 
+const HASHED_KEY: &str = "sha256:";
 const CONNECTORS: [char; 3] = ['.', '-', '_'];
 
 /// Texts to look for. The search ignores case, Unicode forms, invisible characters and the amount of white space, but not accents.
 #[derive(Debug, Clone)]
 pub struct TextSearch {
     texts: Vec<String>,
+    /// The forms in which the SDKs send the texts as memory keys.
+    hashed: BTreeSet<String>,
 }
 
 /// Texts that cannot be searched for.
@@ -40,11 +48,12 @@ impl TextSearch {
         if texts.len() > SEARCH_TEXTS_MAX || texts.iter().any(|text| text.as_ref().len() > SEARCH_TEXT_BYTES_MAX) {
             return Err(SearchError::TooLarge);
         }
+        let hashed = texts.iter().flat_map(|text| hashed_keys(text.as_ref())).collect();
         let texts: Vec<String> = texts.iter().map(|text| fold(text.as_ref()).trim().to_owned()).collect();
         if texts.is_empty() || texts.iter().any(String::is_empty) {
             return Err(SearchError::Empty);
         }
-        Ok(TextSearch { texts })
+        Ok(TextSearch { texts, hashed })
     }
 
     /// The best occurrence in a payload: as it is, and after each round of decoding backslash escapes, percent-encoding and HTML character
@@ -67,7 +76,8 @@ impl TextSearch {
 
     fn find_folded(&self, folded: &str, is_binary: bool) -> Option<Occurrence> {
         let mut partial = None;
-        for text in &self.texts {
+        let hashed = folded.contains(HASHED_KEY).then_some(&self.hashed).into_iter().flatten();
+        for text in self.texts.iter().chain(hashed) {
             for (at, _) in folded.match_indices(text.as_str()) {
                 let (before, after) = (folded.get(..at)?, folded.get(at + text.len()..)?);
                 let is_joined = joins(before.chars().next_back(), text.chars().next())
@@ -81,6 +91,17 @@ impl TextSearch {
         }
         partial
     }
+}
+
+/// The SDKs hash a memory key that is not a valid name. A hash cannot be folded, so these are the usual spellings of the whole key.
+fn hashed_keys(text: &str) -> impl Iterator<Item = String> {
+    let capitalize =
+        |word: &str| word.chars().take(1).flat_map(char::to_uppercase).chain(word.chars().skip(1)).collect::<String>();
+    let lower = text.trim().to_lowercase();
+    let title = lower.split_inclusive([' ', '-']).map(capitalize).collect();
+    let cases = [text.to_owned(), text.trim().to_owned(), text.trim().to_uppercase(), title, lower];
+    let forms = cases.into_iter().flat_map(|case| [case.nfc().collect(), case.nfd().collect(), case]);
+    forms.map(|form: String| format!("{HASHED_KEY}{}", sha256(&[form.as_bytes()])))
 }
 
 /// Whether two adjacent characters belong to one word or number. Scripts from Thai on, such as Chinese, often have no spaces between words.

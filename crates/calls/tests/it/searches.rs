@@ -66,3 +66,12 @@ fn an_excerpt_is_short_and_decoded() {
     let found = TextSearch::new(&["other", "Müller"]).unwrap().find(payload.as_bytes()).unwrap();
     assert_eq!(found.excerpt, format!("…{} müller ä", "é".repeat(23)));
 }
+
+#[test]
+fn a_memory_key_that_an_sdk_hashed_is_found() {
+    let key = |text: &str| format!("sha256:{}", assent_ledger::hash::sha256(&[text.as_bytes()]));
+    for stored in ["Jürgen Müller", "Ju\u{308}rgen Mu\u{308}ller", "jürgen müller"] {
+        assert_eq!(find(" JÜRGEN MÜLLER", key(stored).as_bytes()), Some(true), "{stored}");
+    }
+    assert_eq!(find("Jürgen Müller", key("Jürgen Möller").as_bytes()), None);
+}

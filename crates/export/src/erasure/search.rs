@@ -113,18 +113,19 @@ impl Search<'_> {
                 examples.extend((examples.len() < EXAMPLES_MAX).then(|| finding.clone()));
             }
         }
-        let fields = permanent::matching_fields(entry, self.texts, self.is_partial_match);
-        for field in &fields {
+        let mut fields = permanent::matching_fields(entry, self.texts);
+        for field in fields.keys() {
             self.findings.permanent.entry(field.clone()).or_insert((0, entry.seq.0)).0 += 1;
         }
+        fields.retain(|_, is_whole| *is_whole || self.is_partial_match);
         // A memory value that is stored under a person's name is about that person.
-        let has_match = fields.contains("body.key") || payloads.iter().any(|finding| self.is_match(finding));
+        let has_match = fields.contains_key("body.key") || payloads.iter().any(|finding| self.is_match(finding));
         match self.scope {
             Scope::Payload => {
                 return self
                     .select(payloads.into_iter().filter(|finding| self.is_match(finding)).collect(), Reason::Match);
             }
-            Scope::Run if has_match || fields.contains("run_id") => {
+            Scope::Run if has_match || fields.contains_key("run_id") => {
                 self.runs.extend(entry.run_id.as_deref().map(str::to_owned))
             }
             Scope::Run | Scope::Call => {}
