@@ -5,7 +5,8 @@ use std::fmt;
 use serde::de::{Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
-use super::syntax::{Step, describe};
+use super::syntax::{Step, describe, starts_with_args};
+use super::text::Reading;
 use super::truth::{Cause, Truth};
 
 pub const OBJECT: &str = "an object";
@@ -40,12 +41,30 @@ pub fn type_of(value: &RawValue) -> &'static str {
     }
 }
 
-/// Whether any value at a path passes a test.
-pub fn any<'a>(root: &'a RawValue, path: &[Step], test: &dyn Fn(Found<'a>) -> Truth) -> Truth {
-    descend(Some(root), path, 0, test)
+pub fn is_present(found: Found<'_>) -> Truth {
+    matches!(found, Found::Value(_)).into()
 }
 
-fn descend<'a>(value: Option<&'a RawValue>, path: &[Step], depth: usize, test: &dyn Fn(Found<'a>) -> Truth) -> Truth {
+/// Whether any value at a path passes a test.
+///
+/// `args.amount` is a policy's spelling of `amount`, but a tool can also have an argument `args`. If a call has both, they must agree.
+pub fn any<'a>(root: &'a RawValue, path: &[Step], reading: Reading, test: &dyn Fn(Found<'a>) -> Truth) -> Truth {
+    let at = |depth, test: &dyn Fn(Found<'a>) -> Truth| descend(Some(root), (path, depth), reading, test);
+    if reading == Reading::Literal || !starts_with_args(path) {
+        return at(0, test);
+    }
+    match [0, 1].map(|depth| (at(depth, &is_present) != Truth::False).then(|| at(depth, test))) {
+        [Some(nested), Some(own)] if nested != own => Truth::Unknown(Cause::DuplicateKey { path: describe(path) }),
+        [nested, own] => own.or(nested).unwrap_or_else(|| test(Found::Absent)),
+    }
+}
+
+fn descend<'a>(
+    value: Option<&'a RawValue>,
+    (path, depth): (&[Step], usize),
+    reading: Reading,
+    test: &dyn Fn(Found<'a>) -> Truth,
+) -> Truth {
     let Some(value) = value.filter(|value| type_of(value) != NULL) else { return test(Found::Absent) };
     let Some(step) = path.get(depth) else { return test(Found::Value(value)) };
     let shown = |steps: usize| describe(path.get(..steps).unwrap_or_default());
@@ -53,9 +72,11 @@ fn descend<'a>(value: Option<&'a RawValue>, path: &[Step], depth: usize, test: &
     if found != expected {
         return Truth::Unknown(Cause::WrongType { path: shown(depth), found, expected });
     }
-    let next = |value| descend(value, path, depth + 1, test);
+    let next = |value| descend(value, (path, depth + 1), reading, test);
     let children = match step {
-        Step::Key(key) => serde_json::Deserializer::from_str(value.get()).deserialize_map(Members(key)),
+        Step::Key(key) => {
+            serde_json::Deserializer::from_str(value.get()).deserialize_map(Members(&reading.text(key), reading))
+        }
         Step::Index(_) | Step::Each => serde_json::from_str(value.get()).map(Some),
     };
     let Ok(children) = children else { return Truth::Unknown(Cause::NotJson) };
@@ -69,7 +90,7 @@ fn descend<'a>(value: Option<&'a RawValue>, path: &[Step], depth: usize, test: &
 }
 
 /// A visitor that collects an object's values under one key; `None` if another key differs from it only by case.
-struct Members<'k>(&'k str);
+struct Members<'k>(&'k str, Reading);
 
 impl<'de> Visitor<'de> for Members<'_> {
     type Value = Option<Vec<&'de RawValue>>;
@@ -81,6 +102,7 @@ impl<'de> Visitor<'de> for Members<'_> {
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
         let (mut values, mut has_other_case) = (Vec::new(), false);
         while let Some((key, value)) = map.next_entry::<String, &RawValue>()? {
+            let key = self.1.text(&key);
             if key == self.0 {
                 values.push(value);
             } else {

@@ -6,37 +6,45 @@ mod evaluate;
 mod parse;
 mod path;
 mod syntax;
+mod text;
 mod truth;
 
 use std::fmt;
 use std::str::FromStr;
 
-use arguments::Found;
 pub use parse::ConditionError;
 pub use path::ArgumentPath;
 use syntax::{Expression, Path};
+use text::Reading;
 pub use truth::{Cause, Truth};
 
 /// A condition on a call's arguments. It displays as it was written.
 ///
 /// A comparison with a missing or null argument is false. One that cannot be made, for example because the argument has another type, is
-/// [unknown](Truth::Unknown).
+/// [unknown](Truth::Unknown). Strings and keys are compared in NFC, as a policy compares them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Condition {
     source: String,
     expression: Expression,
+    reading: Reading,
 }
 
 impl Condition {
     /// Parses a condition.
     pub fn parse(source: &str) -> Result<Condition, ConditionError> {
-        Ok(Condition { expression: parse::parse(source)?, source: source.trim().to_owned() })
+        Ok(Condition { expression: parse::parse(source)?, source: source.trim().to_owned(), reading: Reading::Policy })
+    }
+
+    /// The same condition as reports of format `report/1` evaluated it: text is compared by code point, and `args` is a key like any other.
+    #[must_use]
+    pub fn literal(&self) -> Condition {
+        Condition { reading: Reading::Literal, ..self.clone() }
     }
 
     /// Evaluates the condition on the bytes of a JSON object.
     pub fn evaluate(&self, arguments: &[u8]) -> Truth {
         match arguments::parse(arguments) {
-            Some(root) => evaluate::evaluate(&self.expression, root),
+            Some(root) => evaluate::evaluate(&self.expression, root, self.reading),
             None => Truth::Unknown(Cause::NotJson),
         }
     }
@@ -55,9 +63,8 @@ impl Condition {
     /// Those paths that are definitely not in these arguments. A path that no call has is probably mistyped.
     pub fn absent(&self, arguments: &[u8]) -> Vec<String> {
         let Some(root) = arguments::parse(arguments) else { return Vec::new() };
-        let is_absent = |path: &&Path| {
-            arguments::any(root, &path.0, &|found| Truth::from(matches!(found, Found::Value(_)))) == Truth::False
-        };
+        let is_absent =
+            |path: &&Path| arguments::any(root, &path.0, self.reading, &arguments::is_present) == Truth::False;
         self.distinct_paths().into_iter().filter(is_absent).map(Path::to_string).collect()
     }
 

@@ -3,12 +3,14 @@
 //! ```text
 //! any     = all { "or" all }
 //! all     = operand { "and" operand }
-//! operand = "not" operand | "(" any ")" | "has" path | path ( "contains" | "=" | "!=" | "<" | "<=" | ">" | ">=" ) value
+//! operand = ( "not" | "!" ) operand | "(" any ")" | "has" path | path [ test ] | value ( "in" | compare ) path
+//! test    = ( "contains" | compare ) value | "in" "[" value { "," value } "]" | "." method "(" string ")"
+//! compare = "=" | "!=" | "<" | "<=" | ">" | ">="
 //! path    = ( name | "[" string "]" ) { "." name | "[" ( string | index | "*" ) "]" }
 //! ```
 
 use super::decimal::Decimal;
-use super::syntax::{Expression, Literal, Operator, Path, Step, Test, continues_name, starts_name};
+use super::syntax::{Expression, Literal, Operator, Path, Step, Test, continues_name, starts_name, starts_with_args};
 use crate::limits::{COMPARISONS_MAX, CONDITION_BYTES_MAX, EXPONENT_DIGITS_MAX, NESTING_MAX, PATH_STEPS_MAX};
 
 /// Longer operators precede their prefixes.
@@ -22,6 +24,8 @@ const OPERATORS: [(&str, Operator); 8] = [
     ("<", Operator::Less),
     (">", Operator::Greater),
 ];
+
+const EXPECTED_NAME: &str = r#"expected an argument's name, such as amount, customer.id or ["first name"]"#;
 
 /// A syntax error in a condition.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -119,7 +123,7 @@ impl<'a> Parser<'a> {
         if depth > NESTING_MAX {
             return Err(self.error(format!("the condition is nested more than {NESTING_MAX} levels deep")));
         }
-        if self.keyword("not") {
+        if self.keyword("not") || self.symbol("!") {
             return Ok(Expression::Not(Box::new(self.operand(depth + 1)?)));
         }
         if self.symbol("(") {
@@ -138,17 +142,67 @@ impl<'a> Parser<'a> {
             }
             return Ok(Expression::Test(path, Test::Has));
         }
-        Ok(Expression::Test(self.path()?, self.test()?))
+        if self.rest.starts_with(|c: char| c.is_ascii_digit() || "\"'-".contains(c)) {
+            return self.value_first();
+        }
+        let mut path = self.path()?;
+        let test = if self.rest.starts_with('(') { self.method(&mut path)? } else { self.test(&path)? };
+        Ok(Expression::Test(path, test))
     }
 
-    fn test(&mut self) -> Result<Test, ConditionError> {
+    /// A test whose value precedes its path, as in `"admin" in args.roles`.
+    fn value_first(&mut self) -> Result<Expression, ConditionError> {
+        let at_value = self.error(EXPECTED_NAME);
+        let literal = self.literal().map_err(|_| at_value.clone())?;
+        let (operator, step) =
+            if self.keyword("in") { (Some(Operator::Equal), Some(Step::Each)) } else { (self.operator(), None) };
+        let (operator, path) = operator.zip(self.path().ok()).ok_or(at_value)?;
+        Ok(Expression::Test(
+            Path(path.0.into_iter().chain(step).collect()),
+            Test::Compare(operator.mirrored(), literal),
+        ))
+    }
+
+    /// A call of the method that is the path's last step.
+    fn method(&mut self, path: &mut Path) -> Result<Test, ConditionError> {
+        let test: fn(String) -> Test = match path.0.pop().filter(|_| !path.0.is_empty()) {
+            Some(Step::Key(name)) if name == "contains" => |text| Test::Contains(Literal::Text(text)),
+            Some(Step::Key(name)) if name == "startsWith" => Test::StartsWith,
+            Some(Step::Key(name)) if name == "endsWith" => Test::EndsWith,
+            _ => return Err(self.error("the only functions are has, contains, startsWith and endsWith")),
+        };
+        self.expect("(")?;
+        let at_value = self.error("expected a quoted string");
+        let Literal::Text(text) = self.literal()? else { return Err(at_value) };
+        self.expect(")").map(|()| test(text))
+    }
+
+    fn list(&mut self) -> Result<Vec<Literal>, ConditionError> {
+        self.expect("[")?;
+        let mut literals = vec![self.literal_before("()&|,]")?];
+        while self.symbol(",") {
+            literals.push(self.literal_before("()&|,]")?);
+        }
+        self.expect("]").map(|()| literals)
+    }
+
+    fn operator(&mut self) -> Option<Operator> {
+        OPERATORS.into_iter().find(|(symbol, _)| self.symbol(symbol)).map(|(_, operator)| operator)
+    }
+
+    fn test(&mut self, path: &Path) -> Result<Test, ConditionError> {
         if self.keyword("contains") {
             return Ok(Test::Contains(self.literal()?));
         }
+        if self.keyword("in") {
+            return self.list().map(Test::In);
+        }
+        // A policy tests a boolean by its name alone.
+        if starts_with_args(&path.0) && self.rest.chars().next().is_none_or(|next| "&|)".contains(next)) {
+            return Ok(Test::Compare(Operator::Equal, Literal::Boolean(true)));
+        }
         let at_operator = self.error("true and false can only be compared with = and !=");
-        let Some((_, operator)) = OPERATORS.into_iter().find(|(symbol, _)| self.symbol(symbol)) else {
-            return Err(self.error("expected =, !=, <, <=, >, >= or contains"));
-        };
+        let operator = self.operator().ok_or_else(|| self.error("expected =, !=, <, <=, >, >=, in or contains"))?;
         match self.literal()? {
             Literal::Boolean(_) if !matches!(operator, Operator::Equal | Operator::NotEqual) => Err(at_operator),
             literal => Ok(Test::Compare(operator, literal)),
@@ -180,7 +234,7 @@ impl<'a> Parser<'a> {
     fn name(&mut self) -> Result<Step, ConditionError> {
         let (name, rest) = self.peek(continues_name);
         if !name.starts_with(starts_name) {
-            return Err(self.error(r#"expected an argument's name, such as amount, customer.id or ["first name"]"#));
+            return Err(self.error(EXPECTED_NAME));
         }
         self.rest = rest;
         Ok(Step::Key(name.to_owned()))
@@ -200,11 +254,15 @@ impl<'a> Parser<'a> {
     }
 
     fn literal(&mut self) -> Result<Literal, ConditionError> {
+        self.literal_before("()&|<>=!")
+    }
+
+    fn literal_before(&mut self, delimiters: &str) -> Result<Literal, ConditionError> {
         self.skip_space();
         if self.rest.starts_with(['"', '\'']) {
             return self.string().map(Literal::Text);
         }
-        let (word, rest) = self.peek(|c| !c.is_whitespace() && !"()&|".contains(c));
+        let (word, rest) = self.peek(|c| !c.is_whitespace() && !delimiters.contains(c));
         let exponent = word.split_once(['e', 'E']).map_or("", |(_, digits)| digits.trim_start_matches(['+', '-']));
         let literal = match (word.to_ascii_lowercase().as_str(), Decimal::parse(word)) {
             (_, Some(_)) if exponent.len() > EXPONENT_DIGITS_MAX => {

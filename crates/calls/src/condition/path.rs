@@ -7,6 +7,7 @@ use std::str::FromStr;
 use super::arguments::{self, Found};
 use super::parse::{ConditionError, parse_path};
 use super::syntax::Path;
+use super::text::Reading;
 use super::truth::{Cause, Truth};
 
 /// The path of one value in a call's arguments, written as in a condition: `customer.addresses[0]`.
@@ -17,7 +18,7 @@ impl ArgumentPath {
     /// The value's JSON text as it was recorded; `None` if it is missing or null.
     pub fn select<'a>(&self, arguments: &'a [u8]) -> Result<Option<&'a str>, Cause> {
         let (root, selected) = (arguments::parse(arguments).ok_or(Cause::NotJson)?, Cell::new(None));
-        let result = arguments::any(root, &self.0.0, &|found| {
+        let result = arguments::any(root, &self.0.0, Reading::Literal, &|found| {
             if let Found::Value(value) = found {
                 selected.set(Some(value.get()));
             }

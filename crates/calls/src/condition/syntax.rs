@@ -19,6 +19,9 @@ pub enum Test {
     Has,
     Contains(Literal),
     Compare(Operator, Literal),
+    In(Vec<Literal>),
+    StartsWith(String),
+    EndsWith(String),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -70,6 +73,17 @@ impl Expression {
 }
 
 impl Operator {
+    /// The operator for swapped operands.
+    pub const fn mirrored(self) -> Operator {
+        match self {
+            Operator::Less => Operator::Greater,
+            Operator::LessOrEqual => Operator::GreaterOrEqual,
+            Operator::Greater => Operator::Less,
+            Operator::GreaterOrEqual => Operator::LessOrEqual,
+            Operator::Equal | Operator::NotEqual => self,
+        }
+    }
+
     pub fn accepts(self, order: Ordering) -> bool {
         match self {
             Operator::Equal => order.is_eq(),
@@ -80,6 +94,11 @@ impl Operator {
             Operator::GreaterOrEqual => order.is_ge(),
         }
     }
+}
+
+/// Whether a path is spelled as in a policy's condition.
+pub fn starts_with_args(path: &[Step]) -> bool {
+    matches!(path, [Step::Key(first), Step::Key(_), ..] if first == "args")
 }
 
 /// The characters that start a name that needs no quotes.

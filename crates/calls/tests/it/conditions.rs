@@ -64,6 +64,29 @@ fn paths_operators_and_precedence() {
 }
 
 #[test]
+fn text_and_spelling_are_those_of_a_policy() {
+    let arguments = r#"{"to": "So\u0308der AB", "gro\u0308ße": 5, "force": true, "roles": ["admin"]}"#;
+    for condition in [
+        r#"to = "Söder AB" and to = "So\u0308der AB" and größe = 5 and to contains "ö" and not to contains "So""#,
+        r#"args.to == 'Söder AB' && args["größe"] in [4,5] && !(args.größe in [6]) && 4<args.größe"#,
+        r#"args.to.startsWith("Sö") && args.to.endsWith('AB') && !args.to.contains("x")"#,
+        r#"args.force && has(args.to) && !has(args.cc) && "admin" in args.roles && !("ad" in args.roles)"#,
+    ] {
+        assert_eq!(judge(condition, arguments), "true", "{condition}");
+        assert_eq!(Condition::parse(condition).unwrap().literal().evaluate(arguments.as_bytes()), Truth::False);
+    }
+    for (condition, arguments, expected) in [
+        ("ö = 1", r#"{"ö": 1, "o\u0308": 2}"#, "`ö` occurs more than once"),
+        ("args.n > 5", r#"{"args": {"n": 9}}"#, "true"),
+        ("args.n > 5", r#"{"args": {}, "n": 9}"#, "true"),
+        ("args.n > 5", r#"{"args": {"n": 1}, "n": 9}"#, "`args.n` occurs more than once"),
+        ("args.n.endsWith('1')", r#"{"n": 1}"#, "`args.n` is a number, not a string"),
+    ] {
+        assert_eq!(judge(condition, arguments), expected, "{condition} on {arguments}");
+    }
+}
+
+#[test]
 fn arguments_that_cannot_be_judged_are_not_a_mismatch() {
     for (condition, arguments, expected) in [
         ("a > 500", r#"{"a": "9000"}"#, "`a` is a string, not a number"),
@@ -94,6 +117,7 @@ fn errors_point_at_the_place() {
         ("", 1, "expected an argument's name"),
         ("amount", 7, "expected =, !="),
         ("größe > 10,000", 9, "without separators"),
+        ("args.a.matches('x')", 15, "the only functions"),
         ("a = EUR", 5, "quoted string"),
         ("a = null", 5, "has NAME"),
         ("a > true", 3, "only be compared"),

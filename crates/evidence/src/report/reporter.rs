@@ -87,7 +87,7 @@ impl Reporter {
             states: CallTracker::default(),
             figures: Figures { is_v2: format != PageFormat::ReportV1, ..Figures::default() },
             format,
-            checker: Checker::new(&statement.assertions, added),
+            checker: Checker::new(format, &statement.assertions, added),
             checked_from: None,
         }
     }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use assent_calls::{Call, PayloadRef};
+use assent_calls::{Call, Condition, PayloadRef};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
 use assent_ledger::payload::commit;
@@ -17,6 +17,7 @@ use super::syntax::{Assertion, Stage};
 use super::tally::{AgentMatch, Candidate, Coverage, Tally};
 use crate::error::EvidenceError;
 use crate::report::limits::BATCH_BYTES;
+use crate::statement::PageFormat;
 
 /// A payload that an assertion reads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,7 +40,7 @@ impl Arguments {
 }
 
 enum Step {
-    Decided { assertion: usize, candidate: Candidate, arguments: Option<Hash>, finding: Finding },
+    Decided { assertion: usize, candidate: Candidate, arguments: Option<Hash>, finding: Finding, as_issued: Finding },
     Redeemed { decision: u64, was_read: bool },
     RedeemedEarlier { decision: u64 },
 }
@@ -68,6 +69,8 @@ impl Sighting {
 struct Evaluation {
     assertion: Assertion,
     paths: Vec<String>,
+    /// The condition as an older page evaluated it.
+    issued: Option<Condition>,
     /// Whether any decision has the assertion's tool, agent and environment.
     seen: [Sighting; 3],
     own: Tally,
@@ -93,10 +96,11 @@ pub struct Checker {
 }
 
 impl Checker {
-    pub fn new(stated: &[Assertion], added: &[Assertion]) -> Checker {
+    pub fn new(format: PageFormat, stated: &[Assertion], added: &[Assertion]) -> Checker {
         let evaluation = |assertion: &Assertion, is_stated: bool| Evaluation {
             assertion: assertion.clone(),
             paths: assertion.condition.as_ref().map(|condition| condition.paths()).unwrap_or_default(),
+            issued: assertion.condition.as_ref().filter(|_| format == PageFormat::ReportV1).map(Condition::literal),
             seen: Default::default(),
             own: Tally::default(),
             stated: is_stated.then(Tally::default),
@@ -139,7 +143,7 @@ impl Checker {
             }
             let finding = if assertion.reads_arguments() { Finding::UNAVAILABLE } else { Finding::UNCONDITIONAL };
             let arguments = payload.map(|payload| payload.commitment);
-            self.steps.push(Step::Decided { assertion: index, candidate, arguments, finding });
+            self.steps.push(Step::Decided { assertion: index, candidate, arguments, finding, as_issued: finding });
         }
     }
 
@@ -164,12 +168,13 @@ impl Checker {
 
     pub fn supply(&mut self, supplied: &Arguments) {
         for step in &mut self.steps {
-            if let Step::Decided { assertion, arguments: Some(commitment), finding, .. } = step
+            if let Step::Decided { assertion, arguments: Some(commitment), finding, as_issued, .. } = step
                 && let Some(content) = supplied.0.get(commitment)
-                && let Some(Evaluation { assertion, paths, .. }) = self.evaluations.get(*assertion)
+                && let Some(Evaluation { assertion, paths, issued, .. }) = self.evaluations.get(*assertion)
                 && let Some(condition) = &assertion.condition
             {
                 *finding = Finding::of(condition, paths, content);
+                *as_issued = issued.as_ref().map_or(*finding, |issued| Finding::of(issued, paths, content));
             }
         }
     }
@@ -177,8 +182,10 @@ impl Checker {
     /// The content of the `findings` file for the queued decisions.
     pub fn findings(&self) -> String {
         let line = |step: &Step| match step {
-            Step::Decided { assertion, candidate, finding, .. } if self.evaluations.get(*assertion)?.has_findings() => {
-                Some(format!("{} {} {finding}\n", candidate.seq, assertion + 1))
+            Step::Decided { assertion, candidate, as_issued, .. }
+                if self.evaluations.get(*assertion)?.has_findings() =>
+            {
+                Some(format!("{} {} {as_issued}\n", candidate.seq, assertion + 1))
             }
             _ => None,
         };
@@ -191,8 +198,10 @@ impl Checker {
         let mut lines = str::from_utf8(stated).map_err(|_| malformed())?.split_inclusive('\n');
         self.wanted.clear();
         for step in std::mem::take(&mut self.steps) {
-            let (index, candidate, own) = match step {
-                Step::Decided { assertion, candidate, finding, .. } => (assertion, candidate, finding),
+            let (index, candidate, own, as_issued) = match step {
+                Step::Decided { assertion, candidate, finding, as_issued, .. } => {
+                    (assertion, candidate, finding, as_issued)
+                }
                 Step::Redeemed { decision, was_read } => {
                     self.execution_tallies().for_each(|tally| tally.redeemed(decision, was_read));
                     continue;
@@ -208,7 +217,7 @@ impl Checker {
                 let start = format!("{} {} ", candidate.seq, index + 1);
                 let text = lines.next().and_then(|line| line.strip_prefix(&start)?.strip_suffix('\n'));
                 finding = text.and_then(Finding::parse).ok_or_else(malformed)?;
-                if finding != own && ![finding.answer, own.answer].contains(&Answer::Unavailable) {
+                if finding != as_issued && ![finding.answer, own.answer].contains(&Answer::Unavailable) {
                     let reason = format!(
                         "the arguments of entry {} contradict the stated result of assertion {}",
                         candidate.seq,
@@ -217,7 +226,7 @@ impl Checker {
                     return Err(EvidenceError::file(path, reason));
                 }
                 self.findings += 1;
-                self.unconfirmed += u64::from(finding != own);
+                self.unconfirmed += u64::from(finding != as_issued);
             }
             evaluation.own.decided(&evaluation.assertion, candidate, own);
             if let Some(tally) = &mut evaluation.stated {
