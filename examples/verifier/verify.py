@@ -29,7 +29,7 @@ from signers import CHANGE, VOTE, Signers
 CODES = {"VALID": 0, "INVALID": 10, "DIVERGED": 11, "INCOMPLETE": 12, "UNANCHORED": 13, "UNTRUSTED": 14}
 ED25519, COSIGNATURE, SYSTEM = 1, 4, "-"
 # What file managers and interrupted uploads leave.
-DEBRIS = re.compile(r"(^|/)(\.DS_Store|Thumbs\.db|desktop\.ini|\._[^/]*|@eaDir/.*)$|#\d+$|:Zone\.Identifier$")
+DEBRIS = re.compile(r"(^|/)(\.DS_Store|Thumbs\.db|desktop\.ini|\._[^/]*|(@eaDir|\.snapshot)/.*)$|#\d+$|:Zone\.Identifier$")
 
 
 class Wrong(Exception):

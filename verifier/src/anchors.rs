@@ -1,6 +1,7 @@
 //! Checkpoints that were kept outside the archive: the only things that can show a cut tail or a second history.
 
-use std::path::PathBuf;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 
 use assent_ledger::checkpoint::{Checkpoint, VerifiedCheckpoint};
 use assent_ledger::cosignature::quorum;
@@ -27,6 +28,8 @@ struct Anchor {
     size: u64,
     root: Hash,
     ours: Option<Hash>,
+    /// Whether its signature was verified before, with keys that this archive may lack.
+    is_verified: bool,
 }
 
 impl Anchor {
@@ -62,6 +65,8 @@ impl Anchor {
 #[derive(Debug, Default)]
 pub struct Anchors {
     list: Vec<Anchor>,
+    /// Further sizes whose roots the caller needs.
+    pub probes: BTreeMap<u64, Option<Hash>>,
 }
 
 impl Anchors {
@@ -77,10 +82,54 @@ impl Anchors {
             let note = Note::parse(&bytes).map_err(|e| malformed(e.to_string()))?;
             let stated = Checkpoint::parse(note.text()).map_err(|e| malformed(e.to_string()))?;
             let ours = (stated.size.0 == 0).then(empty_root);
-            list.push(Anchor { path: path.clone(), bytes, size: stated.size.0, root: stated.root, ours });
+            list.push(Anchor {
+                path: path.clone(),
+                bytes,
+                size: stated.size.0,
+                root: stated.root,
+                ours,
+                is_verified: false,
+            });
         }
         list.sort_by(|a, b| (a.size, &a.path).cmp(&(b.size, &b.path)));
-        Ok(Anchors { list })
+        Ok(Anchors { list, probes: BTreeMap::new() })
+    }
+
+    /// Adds a root that was verified under the same root key. `note` is its signed checkpoint, or empty.
+    pub fn add_verified(&mut self, path: &Path, (size, root): (u64, Hash), note: Vec<u8>) {
+        let anchor = Anchor { path: path.to_owned(), bytes: note, size, root, ours: None, is_verified: true };
+        self.list.insert(self.list.partition_point(|other| other.size <= size), anchor);
+    }
+
+    /// The size and root of each one that the archive has.
+    pub fn agreed(&self) -> impl Iterator<Item = (u64, Hash)> {
+        self.list.iter().filter(|anchor| anchor.ours == Some(anchor.root)).map(|anchor| (anchor.size, anchor.root))
+    }
+
+    /// Takes the roots up to `size` from an earlier verification; false, and no change, if one of them is not among `roots`.
+    pub fn recall(&mut self, size: u64, roots: &BTreeMap<u64, Hash>) -> bool {
+        let is_known = self.wanted(0).iter().all(|wanted| *wanted > size || roots.contains_key(wanted));
+        roots.iter().filter(|_| is_known).for_each(|(size, root)| self.reached(*size, *root));
+        is_known
+    }
+
+    /// Compares them with an export, evidence or a report, which has only some roots. Returns the sizes that agree.
+    pub fn finish_excerpt(&self, keyring: &Keyring) -> (Vec<u64>, Vec<Finding>) {
+        let (mut confirmed, mut findings) = (Vec::new(), Vec::new());
+        for Anchor { path, bytes, size, root, ours, .. } in &self.list {
+            let (kind, detail) = match (VerifiedCheckpoint::verify_with(bytes, keyring), ours) {
+                (Err(error), _) => (Kind::AnchorUntrusted, format!("does not verify: {error}")),
+                (_, None) => (Kind::TailCut, "cannot be compared without more of the ledger; add --archive".to_owned()),
+                (_, Some(ours)) if ours != root => (Kind::CheckpointContradicts, "has a different root".to_owned()),
+                _ => {
+                    confirmed.push(*size);
+                    continue;
+                }
+            };
+            let detail = format!("the known checkpoint {} of size {size} {detail}", path.display());
+            findings.push(Finding::new(kind, *size, detail));
+        }
+        (confirmed, findings)
     }
 
     /// Whether there are none.
@@ -95,7 +144,9 @@ impl Anchors {
 
     /// The sizes above `size` at which the archive's root is wanted, in ascending order.
     pub fn wanted(&self, size: u64) -> Vec<u64> {
-        let mut sizes: Vec<u64> = self.list.iter().map(|a| a.size).filter(|s| *s > size).collect();
+        let all = self.list.iter().map(|a| a.size).chain(self.probes.keys().copied());
+        let mut sizes: Vec<u64> = all.filter(|s| *s > size).collect();
+        sizes.sort_unstable();
         sizes.dedup();
         sizes
     }
@@ -105,6 +156,7 @@ impl Anchors {
         for anchor in self.list.iter_mut().filter(|a| a.size == size) {
             anchor.ours = Some(root);
         }
+        self.probes.entry(size).and_modify(|probe| *probe = Some(root));
     }
 
     /// Names each one that is in a gap.
@@ -119,7 +171,9 @@ impl Anchors {
         let (mut confirmed, mut findings) = (Vec::new(), Vec::new());
         for anchor in &self.list {
             let path = anchor.path.display().to_string();
-            if let Err(error) = VerifiedCheckpoint::verify_with(&anchor.bytes, keyring) {
+            if !anchor.is_verified
+                && let Err(error) = VerifiedCheckpoint::verify_with(&anchor.bytes, keyring)
+            {
                 // A key that the archive endorses only later than its end cannot be known.
                 let detail = format!("the known checkpoint of size {} does not verify: {error}", anchor.size);
                 findings.push(Finding::new(Kind::AnchorUntrusted, anchor.size.min(size), detail).at(path));

@@ -58,6 +58,7 @@ pub fn not_pinned(tenant: &str) -> String {
     format!("whether the first approver's key of {tenant} is that person's and not the operator's (--approver-key)")
 }
 
+#[derive(Clone)]
 struct TenantAudit {
     name: String,
     audit: SignatureAudit,
@@ -68,12 +69,18 @@ struct TenantAudit {
 }
 
 /// The audits of an archive's tenants, by opaque id.
+#[derive(Clone)]
 pub struct Audits {
     origin: Origin,
     root_key: PublicKey,
     tenants: BTreeMap<Hash, TenantAudit>,
     /// The tenants with expired entries.
     interrupted: BTreeSet<Hash>,
+}
+
+assent_evidence::stored! {
+    TenantAudit { name, audit, ended_at, has_begun }
+    Audits { origin, root_key, tenants, interrupted }
 }
 
 fn forged(fault: SignatureFault) -> Finding {
@@ -83,6 +90,16 @@ fn forged(fault: SignatureFault) -> Finding {
 impl Audits {
     pub const fn new(origin: Origin, root_key: PublicKey) -> Audits {
         Audits { origin, root_key, tenants: BTreeMap::new(), interrupted: BTreeSet::new() }
+    }
+
+    /// Whether an entry matters even before its tenant's audit has begun.
+    pub fn starts_with(view: &EntryView<'_>) -> bool {
+        SignatureAudit::begins_with(view.kind) || SignatureAudit::changes_voters(view)
+    }
+
+    /// Whether all entries of a tenant matter.
+    pub fn has_begun(&self, id: &Hash) -> bool {
+        self.tenants.get(id).is_some_and(|tenant| tenant.has_begun)
     }
 
     /// Checks a tenant's next entry.

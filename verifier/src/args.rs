@@ -13,40 +13,47 @@ use crate::{Attesters, Options, PayloadKeys, parse_payload_keys};
 
 /// Shown by `--help`.
 pub const HELP: &str = "\
-assent-verify DIR --root-key FILE|HEX [options]
+assent-verify PATH --root-key FILE|HEX [options]
 
-Verifies an Assent ledger's archive offline, trusting only the root key. Opens no network connection.
-DIR is a copy of the write-once storage, or one ledger's directory in it (which contains spans or spans.2).
+Verifies an Assent ledger's archive, an export, evidence or a report offline, trusting only the root key. Opens no
+network connection. PATH is a directory, or a zip, tar or tar.gz file of one; its kind is recognized.
 
   --root-key FILE|HEX       the ledger's root public key: 64 hex digits, or a file with them or with a C2SP verifier key
-  --origin ORIGIN           the ledger to verify, if DIR contains several
-  --known-checkpoint FILE   a checkpoint that you stored independently; repeatable
-  --receipt FILE            receipts that you stored independently, one JSON document per line; repeatable
-  --as-of TIME              require that no seal was overdue at this time, such as 2026-11-20T18:00:00Z
-  --witness KEY|FILE        require a cosignature by this witness; repeatable
-  --time-authority FILE     require a timestamp by the RFC 3161 authority with this certificate; repeatable
-  --approver-key TENANT=HEX require that the tenant's first approver key has this fingerprint; repeat it to accept the
-                            key of each recovery
-  --tenant ID               verify only the view of the tenant with this opaque id (64 hex digits)
-  --payload-keys FILE       decrypt and check payloads with the keys from `assent export --payload-keys`: lines of
-                            <commitment> <data key>, in hex
-  --json                    print the report as one line of JSON
+  --origin ORIGIN           the ledger to verify, if PATH contains several
+  --json                    print the result as one line of JSON
   --quiet                   print only the verdict line
   --help                    print this help
   --version                 print the version
 
+External records, which expose a rollback or a fork:
+  --known-checkpoint FILE   a checkpoint that you stored independently; repeatable
+  --receipt FILE            receipts that you stored independently, one JSON document per line; repeatable
+  --witness KEY|FILE        require a cosignature by this witness; repeatable
+  --time-authority FILE     require a timestamp by the RFC 3161 authority with this certificate; repeatable
+  --archive PATH            your own copy of the archive, with which PATH must agree
+  --as-of TIME              require that no seal of the archive was overdue at this time, such as 15m or
+                            2026-11-20T18:00:00Z
+
+For an archive:
+  --state FILE              continue from this saved state, and replace it after a VALID verdict
+  --tenant ID               verify only the view of the tenant with this opaque id (64 hex digits)
+  --payload-keys FILE       decrypt and check payloads with the keys from `assent export --payload-keys`: lines of
+                            <commitment> <data key>, in hex
+  --approver-key TENANT=HEX require that the tenant's first approver key has this fingerprint; repeat it to accept the
+                            key of each recovery. Also for an export or evidence
+
 Other commands, each with its own --help:
   assent-verify show        print an archive's entries
-  assent-verify evidence    verify a directory written by `assent evidence`
-  assent-verify report      verify a directory written by `assent report`, and its assertions
+  assent-verify evidence    verify only evidence; its options also apply to PATH
+  assent-verify report      verify only a report and its assertions; its options also apply to PATH
   assent-verify replay      re-evaluate the recorded commands (requires the `replay` build feature)
   assent-verify what-if     evaluate the recorded calls under another policy (requires the same feature)
 
 A time without an offset is UTC.
 The quorum and the seal interval come from entry 0, which the root key signed.
 Objects may be missing once their signed retention has ended, by both the last seal's time and this machine's clock.
-Removal of the newest entries is detectable only with --known-checkpoint, --receipt or --as-of, so the verdict states
-its extent: `VALID up to size N, time T`.
+Removal of the newest entries is detectable only with external records, so an archive's verdict states its extent:
+`VALID up to size N, time T`.
 
 exit code   0 VALID        2 usage or I/O error        10 INVALID      11 DIVERGED
            12 INCOMPLETE  13 UNANCHORED                14 UNTRUSTED
@@ -96,35 +103,64 @@ pub enum UsageError {
     },
 }
 
-const KNOWN: Known = Known {
-    single: &["--root-key", "--origin", "--as-of", "--tenant", "--payload-keys"],
-    repeated: &["--known-checkpoint", "--receipt", "--witness", "--time-authority", "--approver-key"],
+/// The options of every verification.
+pub(crate) const SHARED: Known = Known {
+    single: &["--root-key", "--origin", "--archive", "--as-of"],
+    repeated: &["--known-checkpoint", "--receipt", "--witness", "--time-authority"],
     flags: &["--json", "--quiet"],
 };
 
-/// Parses the arguments that follow the program's name. Reads the key files that they name.
-pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Command, UsageError> {
-    let Some(words) = Words::read(&KNOWN, arguments)? else { return Ok(Command::Help) };
-    let mut options = options(&words)?;
-    options.as_of = time_of(&words, "--as-of")?;
-    if let Some(text) = words.get("--tenant") {
-        options.tenant = Some(text.parse().map_err(|e| invalid("--tenant", format!("{e}")))?);
+/// The further options of an archive's.
+pub(crate) const ARCHIVE: Known =
+    Known { single: &["--tenant", "--payload-keys", "--state"], repeated: &["--approver-key"], flags: &[] };
+
+/// The form of the output.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Format {
+    Text,
+    Quiet,
+    Json,
+}
+
+impl Format {
+    pub fn of(words: &Words) -> Format {
+        match (words.has("--json"), words.has("--quiet")) {
+            (true, _) => Format::Json,
+            (false, true) => Format::Quiet,
+            (false, false) => Format::Text,
+        }
     }
-    options.known_checkpoints = words.files("--known-checkpoint");
-    options.attesters = Attesters::of(&words)?;
-    options.receipts = words.files("--receipt");
-    Ok(Command::Verify { options: Box::new(options), json: words.has("--json"), quiet: words.has("--quiet") })
+}
+
+/// Parses the arguments for [`crate::verify`], and reads the key files that they name. Only [`crate::command::run`] takes `--archive` and `--state`.
+pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Command, UsageError> {
+    let Some(words) = Words::read_any(&[&SHARED, &ARCHIVE], arguments)? else { return Ok(Command::Help) };
+    if let Some(option) = ["--archive", "--state"].into_iter().find(|option| words.get(option).is_some()) {
+        return Err(UsageError::Unknown(option.to_owned()));
+    }
+    let options = Box::new(archive_options(&words)?);
+    Ok(Command::Verify { options, json: words.has("--json"), quiet: words.has("--quiet") })
+}
+
+pub(crate) fn archive_options(words: &Words) -> Result<Options, UsageError> {
+    let tenant = words.get("--tenant").map(str::parse).transpose().map_err(|e| invalid("--tenant", format!("{e}")))?;
+    Ok(Options { tenant, payload_keys: payload_keys(words)?, ..trust(words)? })
+}
+
+/// The path, the root key and the external records.
+pub(crate) fn trust(words: &Words) -> Result<Options, UsageError> {
+    let dir = words.dir()?;
+    let mut options = Options::new(dir, key_of(words, "--root-key")?.ok_or(UsageError::RootKey)?);
+    options.origin =
+        words.get("--origin").map(str::parse).transpose().map_err(|e| invalid("--origin", format!("{e}")))?;
+    (options.known_checkpoints, options.receipts) = (words.files("--known-checkpoint"), words.files("--receipt"));
+    (options.as_of, options.attesters) = (time_of(words, "--as-of")?, Attesters::of(words)?);
+    Ok(options)
 }
 
 /// What every command says of an archive: where it is, whose it is, and which payloads may be opened.
 pub(crate) fn options(words: &Words) -> Result<Options, UsageError> {
-    let dir = words.dir()?;
-    let mut options = Options::new(dir, key_of(words, "--root-key")?.ok_or(UsageError::RootKey)?);
-    if let Some(text) = words.get("--origin") {
-        options.origin = Some(text.parse().map_err(|e| invalid("--origin", format!("{e}")))?);
-    }
-    options.payload_keys = payload_keys(words)?;
-    Ok(options)
+    Ok(Options { payload_keys: payload_keys(words)?, ..trust(words)? })
 }
 
 /// The public key that an option gives, if it is there.

@@ -33,6 +33,8 @@ pub struct Attested {
     waiting_since: Option<Time>,
 }
 
+assent_evidence::stored! { Attested { count, size, time, delay_seconds_max, waiting_since } }
+
 /// The attestations of an archive.
 #[derive(Default)]
 pub(crate) struct Attestations {
@@ -70,6 +72,15 @@ impl Walker<'_> {
             self.coverage.not_checked.push(format!("{count} attestations of expired spans up to size {size}"));
         }
         self.coverage.attested.values_mut().for_each(|attested| attested.waiting_since = None);
+    }
+
+    /// Skips the attestations before the saved state. One of its own checkpoint may have arrived since.
+    pub(crate) fn attest_saved(&mut self) -> Result<(), VerifyError> {
+        let (size, saved) = (self.coverage.size, self.coverage.attested.clone());
+        self.attestations.left.retain(|name| name.size.0 >= size);
+        self.attest_until(self.recent.get(&size).map_or(0, |span| span.start), size)?;
+        self.coverage.attested.extend(saved.into_iter().filter(|(_, attested)| attested.size == size));
+        Ok(())
     }
 
     /// After the last span: what speaks against the archive.

@@ -96,6 +96,14 @@ impl Attesters {
         names.collect()
     }
 
+    /// The same with their keys, so that a saved state is not used with other parties of the same names.
+    pub(crate) fn identities(&self) -> impl Iterator<Item = String> {
+        let identities = self.witnesses.iter().map(NoteKey::to_string);
+        #[cfg(feature = "timestamps")]
+        let identities = identities.chain(self.authorities.iter().map(|authority| format!("{authority:?}")));
+        identities
+    }
+
     /// What an object attests; `None` when it is by nobody whom the reader trusts. An error says how it is damaged.
     pub(crate) fn read(&self, name: &AttestationName, bytes: &[u8]) -> Result<Option<Attestation>, Defect> {
         if AttestationName::of(name.size, name.kind, bytes) != *name {

@@ -68,7 +68,7 @@ impl Walker<'_> {
     }
 
     /// The ends of all chains that the verified spans show.
-    fn known_heads(&self) -> BTreeMap<Hash, TenantMapLeaf> {
+    pub(crate) fn known_heads(&self) -> BTreeMap<Hash, TenantMapLeaf> {
         let read = self.state.tenants.iter();
         let read = read.map(|(id, tenant)| TenantMapLeaf { id: *id, count: tenant.head.count, last: tenant.head.last });
         self.folded.leaves().chain(read).map(|leaf| (leaf.id, leaf)).collect()

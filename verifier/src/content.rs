@@ -11,7 +11,9 @@ use assent_ledger::chain::{Head, TenantHead};
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::{Origin, TenantId, Time};
-use assent_ledger::seal::{SpanAnchored, SpanCosigned, SpanSealed};
+use assent_ledger::json::Value;
+use assent_ledger::limits::SPAN_ENTRIES_MAX;
+use assent_ledger::seal::{KeyEndorsed, KeyRetired, SpanAnchored, SpanCosigned, SpanSealed};
 use assent_ledger::tree::Frontier;
 
 use crate::VerifyError;
@@ -42,6 +44,11 @@ pub struct State {
     pub tenants: BTreeMap<Hash, TenantState>,
     /// The opaque id of each tenant name: a name has one id for ever.
     pub names: BTreeMap<String, Hash>,
+}
+
+assent_evidence::stored! {
+    TenantState { name, head }
+    State { origin, head, frontier, tenants, names }
 }
 
 impl State {
@@ -99,7 +106,12 @@ pub struct Content {
     pub expired: BTreeMap<Hash, u64>,
     /// The losses that entries show, with their lineages.
     pub losses: Vec<(u32, Finding)>,
+    /// The type and body of each endorsement and retirement.
+    pub key_changes: Vec<(String, Value)>,
     times: Vec<u64>,
+    bundles: Vec<BundleEnds>,
+    /// The predecessor that the span's first entry names, and that entry's object.
+    first_prev: Option<(Hash, String)>,
 }
 
 const UNSEEN: u64 = u64::MAX;
@@ -107,19 +119,31 @@ const UNSEEN: u64 = u64::MAX;
 /// Whose bundles are to be read: `None` for all.
 pub type Only<'a> = Option<&'a [Hash]>;
 
-/// Reads a span. `buffer` is reused.
+/// The ends of one tenant's entries in a span.
+#[derive(Debug)]
+struct BundleEnds {
+    id: Hash,
+    /// The position and tenant of the first entry, and the end of the chain that it claims to continue.
+    first: Option<(u64, TenantId, TenantHead)>,
+    /// The number of entries, and the last one's hash.
+    added: TenantHead,
+    /// The same before the seal.
+    before_seal: Option<TenantHead>,
+    /// Whether an entry starts an audit of signatures or changes its voters.
+    starts_audit: bool,
+}
+
+/// Reads a span without regard to the spans before it, so that several can be read concurrently. `buffer` is reused.
 pub fn read(
     span: &SpanDir,
-    state: &State,
-    system: &Hash,
+    (origin, system): (&Origin, &Hash),
     only: Only<'_>,
-    audits: &mut Audits,
     buffer: &mut Vec<u8>,
 ) -> Result<Content, VerifyError> {
     let mut content = Content::default();
     content.measured.extend(span.packs.measured.map(|measured| (SpanObject::Map, measured)));
     let Ok(count) = usize::try_from(span.end() - span.start()) else { return Ok(content) };
-    if !span.has(&SpanObject::Leaves) {
+    if !span.has(&SpanObject::Leaves) || count as u64 > SPAN_ENTRIES_MAX {
         return Ok(content);
     }
     let place = span.place(&SpanObject::Leaves);
@@ -132,22 +156,89 @@ pub fn read(
         return Ok(content);
     }
     content.times = vec![UNSEEN; count];
-    for (id, object) in crate::layout::tenant_bundles(span) {
-        if only.is_some_and(|ids| !ids.contains(&id)) {
-            continue;
-        }
-        if !content.bundle(span, state, (id, object), id == *system, audits, buffer)? {
+    for id in crate::layout::tenant_bundles(span).into_keys() {
+        if only.is_none_or(|ids| ids.contains(&id)) && !content.bundle(span, origin, id, id == *system, buffer)? {
             return Ok(content);
         }
     }
-    content.skip_expired(span, state, only);
-    let expired = content.expired.values().fold(0u64, |sum, count| sum.saturating_add(*count));
-    content.clean = only.is_some() || content.times.iter().filter(|t| **t == UNSEEN).count() as u64 == expired;
-    content.check_times(span.start(), state.head.time);
+    content.clean = true;
     Ok(content)
 }
 
 impl Content {
+    /// Links the span to the verified ones before it, and audits its signed approvals.
+    pub fn join(
+        &mut self,
+        span: &SpanDir,
+        state: &State,
+        only: Only<'_>,
+        audits: &mut Audits,
+    ) -> Result<(), VerifyError> {
+        for ends in core::mem::take(&mut self.bundles) {
+            self.clean = self.clean && self.continue_chain(span, state, &ends) && self.audit(span, &ends, audits)?;
+        }
+        if !self.clean {
+            return Ok(());
+        }
+        if let Some((_, path)) = self.first_prev.take().filter(|(prev, _)| *prev != state.head.last) {
+            self.broke(chain_broken(span.start(), &path));
+        }
+        self.skip_expired(span, state, only);
+        let expired = self.expired.values().fold(0u64, |sum, count| sum.saturating_add(*count));
+        self.clean = only.is_some() || self.times.iter().filter(|t| **t == UNSEEN).count() as u64 == expired;
+        self.check_times(span.start(), state.head.time);
+        Ok(())
+    }
+
+    /// False if the bundle's name is known under another opaque id, or its id under another name.
+    fn continue_chain(&mut self, span: &SpanDir, state: &State, ends: &BundleEnds) -> bool {
+        let (id, known) = (ends.id, state.tenants.get(&ends.id));
+        let Some((seq, name, claimed)) = &ends.first else {
+            self.heads.extend(known.filter(|known| known.name.is_some()).map(|known| (id, known.clone())));
+            return true;
+        };
+        if known.and_then(|known| known.name.as_ref()).is_some_and(|known| known != name.as_str())
+            || state.names.get(name.as_str()).is_some_and(|known| *known != id)
+        {
+            return false;
+        }
+        let start = known.map_or_else(|| TenantHead::genesis(&state.origin, name), |known| known.head);
+        if *claimed != start {
+            let path = span.shown(&SpanObject::TenantBundle(id));
+            self.broke(tenant_chain_broken(*seq, claimed.count, start.count, &path));
+        }
+        let after = |added: TenantHead| match added.count {
+            0 => start,
+            count => TenantHead { count: start.count.saturating_add(count), last: added.last },
+        };
+        self.system_before_seal = self.system_before_seal.or(ends.before_seal.map(after));
+        self.heads.insert(id, TenantState { name: Some(name.as_str().to_owned()), head: after(ends.added) });
+        true
+    }
+
+    /// Reads an audited tenant's bundle again; false if it has changed meanwhile.
+    fn audit(&mut self, span: &SpanDir, ends: &BundleEnds, audits: &mut Audits) -> Result<bool, VerifyError> {
+        if !ends.starts_audit && !audits.has_begun(&ends.id) {
+            return Ok(true);
+        }
+        let (id, object) = (ends.id, SpanObject::TenantBundle(ends.id));
+        let place = span.place(&object);
+        let failed = |source| VerifyError::Io { path: place.path.clone(), source };
+        let mut bundle = Bundle::open(&place, Vec::new()).map_err(failed)?;
+        loop {
+            let leaf = match bundle.next_leaf() {
+                Ok(Some(leaf)) => leaf,
+                Ok(None) => break,
+                Err(StreamError::Io(source)) => return Err(failed(source)),
+                Err(_) => return Ok(false),
+            };
+            let Ok(view) = EntryView::parse(leaf) else { return Ok(false) };
+            audits.add(id, &view, leaf).into_iter().for_each(|finding| self.broke(finding.of(id)));
+        }
+        audits.settle(&id).into_iter().for_each(|finding| self.broke(finding.of(id)));
+        Ok(self.measured.get(&object) == Some(&bundle.finish().map_err(failed)?.0))
+    }
+
     /// Continues the chains of expired packs from the span's map, which the seal's tenant map root authenticates.
     fn skip_expired(&mut self, span: &SpanDir, state: &State, only: Only<'_>) {
         let lines = span.packs.map().map(SpanMap::tenants).unwrap_or_default().iter();
@@ -163,17 +254,17 @@ impl Content {
     fn bundle(
         &mut self,
         span: &SpanDir,
-        state: &State,
-        (id, object): (Hash, SpanObject),
+        origin: &Origin,
+        id: Hash,
         is_system: bool,
-        audits: &mut Audits,
         buffer: &mut Vec<u8>,
     ) -> Result<bool, VerifyError> {
-        let place = span.place(&object);
+        let object = SpanObject::TenantBundle(id);
+        let (place, path) = (span.place(&object), span.shown(&object));
         let failed = |source| VerifyError::Io { path: place.path.clone(), source };
         let mut bundle = Bundle::open(&place, core::mem::take(buffer)).map_err(failed)?;
-        let mut tenant = state.tenants.get(&id).filter(|tenant| tenant.name.is_some()).cloned();
-        let (mut next, mut count, path) = (0usize, 0u64, span.shown(&object));
+        let added = TenantHead { count: 0, last: Hash::default() };
+        let (mut ends, mut next) = (BundleEnds { id, first: None, added, before_seal: None, starts_audit: false }, 0);
         let payloads = Some(SpanObject::TenantPayloads(id)).filter(|object| span.has(object));
         let mut payloads = payloads.map(|object| InStep::open(&span.place(&object))).unwrap_or_default();
         loop {
@@ -185,40 +276,38 @@ impl Content {
             };
             let Ok(view) = EntryView::parse(leaf) else { return Ok(false) };
             let Some(index) = self.place(&view, &hash, span.start(), next) else { return Ok(false) };
-            if tenant.is_none() {
-                tenant = first_of(&view, state, id);
+            let claimed = TenantHead { count: view.tseq.0, last: view.tprev };
+            if ends.first.is_none() {
+                ends.first = TenantId::new(view.tenant).ok().map(|name| (view.seq.0, name, claimed));
             }
-            let Some(tenant) = tenant.as_mut() else { return Ok(false) };
-            if view.origin != state.origin.as_str()
-                || Some(view.tenant) != tenant.name.as_deref()
-                || (view.tenant == "-") != is_system
-            {
+            let Some((_, name, start)) = &ends.first else { return Ok(false) };
+            if view.origin != origin.as_str() || view.tenant != name.as_str() || (view.tenant == "-") != is_system {
                 return Ok(false);
             }
-            self.links(&view, index, state, tenant, &path);
-            if let Some(finding) = audits.add(id, &view, leaf) {
-                self.broke(finding.of(id));
+            let due = TenantHead { count: start.count.saturating_add(ends.added.count), last: ends.added.last };
+            if ends.added.count > 0 && claimed != due {
+                self.broke(tenant_chain_broken(view.seq.0, claimed.count, due.count, &path));
             }
+            match index.checked_sub(1) {
+                None => self.first_prev = Some((view.prev, path.clone())),
+                Some(before) if self.leaves.get(before) == Some(&view.prev) => {}
+                Some(_) => self.broke(chain_broken(view.seq.0, &path)),
+            }
+            ends.starts_audit |= Audits::starts_with(&view);
             payloads.pass(view.payloads());
             if is_system {
-                self.system(&view, index, span, tenant);
+                self.system(&view, index, span);
+                ends.before_seal = self.seal.is_some().then_some(ends.added);
                 self.losses.extend(crate::losses::recorded(&view, leaf));
             }
-            tenant.head = tenant.head.after(hash);
-            next = index + 1;
-            count += 1;
+            (ends.added, next) = (ends.added.after(hash), index + 1);
         }
         let (measured, used) = bundle.finish().map_err(failed)?;
         *buffer = used;
         self.measured.insert(object, measured);
-        self.counts.insert(id, count);
+        self.counts.insert(id, ends.added.count);
         self.payloads.extend(payloads.finish().map(|found| (id, found)));
-        if let Some(tenant) = tenant {
-            if let Some(finding) = audits.settle(&id) {
-                self.broke(finding.of(id));
-            }
-            self.heads.insert(id, tenant);
-        }
+        self.bundles.push(ends);
         Ok(true)
     }
 
@@ -233,21 +322,6 @@ impl Content {
         Some(index)
     }
 
-    fn links(&mut self, view: &EntryView<'_>, index: usize, state: &State, tenant: &TenantState, path: &str) {
-        let before = match index.checked_sub(1) {
-            None => Some(&state.head.last),
-            Some(before) => self.leaves.get(before),
-        };
-        let (head, seq) = (&tenant.head, view.seq.0);
-        if before != Some(&view.prev) {
-            self.broke(Finding::new(Kind::ChainBroken, seq, "prev is not the hash of the previous entry").at(path));
-        } else if view.tseq.0 != head.count || view.tprev != head.last {
-            let due = head.count;
-            let detail = format!("claims position {} of its tenant, but {due} is expected", view.tseq);
-            self.broke(Finding::new(Kind::TenantChainBroken, seq, detail).at(path));
-        }
-    }
-
     fn broke(&mut self, finding: Finding) {
         if self.broken.as_ref().is_none_or(|f| (finding.seq, finding.kind) < (f.seq, f.kind)) {
             self.broken = Some(finding);
@@ -255,16 +329,13 @@ impl Content {
     }
 
     /// Entries of the system that speak about spans. The keyring is folded elsewhere.
-    fn system(&mut self, view: &EntryView<'_>, index: usize, span: &SpanDir, tenant: &TenantState) {
+    fn system(&mut self, view: &EntryView<'_>, index: usize, span: &SpanDir) {
         let seq = view.seq.0;
         let bad = |detail: String| Finding::new(Kind::SealMismatch, seq, detail).at(span.shown.clone());
         let Ok(body) = view.body_value() else { return };
         match view.kind {
             SpanSealed::KIND if index + 1 == self.leaves.len() => match SpanSealed::from_value(&body) {
-                Ok(seal) => {
-                    self.system_before_seal = Some(tenant.head);
-                    self.seal = Some(seal);
-                }
+                Ok(seal) => self.seal = Some(seal),
                 Err(error) => self.broke(bad(format!("the seal is malformed: {error}"))),
             },
             SpanSealed::KIND => self.broke(bad("the seal is not the last entry of its span".to_owned())),
@@ -286,6 +357,7 @@ impl Content {
                 }
                 Err(error) => self.broke(bad(format!("the entry that records the anchoring is malformed: {error}"))),
             },
+            KeyEndorsed::KIND | KeyRetired::KIND => self.key_changes.push((view.kind.to_owned(), body)),
             _ => {}
         }
     }
@@ -313,14 +385,13 @@ impl Content {
     }
 }
 
-/// The state of a tenant before the first entry that is read; `None` when the name is known under another opaque id.
-fn first_of(view: &EntryView<'_>, state: &State, id: Hash) -> Option<TenantState> {
-    let name = TenantId::new(view.tenant).ok()?;
-    if state.names.get(name.as_str()).is_some_and(|known| *known != id) {
-        return None;
-    }
-    let head = state.tenants.get(&id).map_or_else(|| TenantHead::genesis(&state.origin, &name), |tenant| tenant.head);
-    Some(TenantState { name: Some(name.as_str().to_owned()), head })
+fn chain_broken(seq: u64, path: &str) -> Finding {
+    Finding::new(Kind::ChainBroken, seq, "prev is not the hash of the previous entry").at(path)
+}
+
+fn tenant_chain_broken(seq: u64, claimed: u64, due: u64, path: &str) -> Finding {
+    let detail = format!("claims position {claimed} of its tenant, but {due} is expected");
+    Finding::new(Kind::TenantChainBroken, seq, detail).at(path)
 }
 
 /// One digest for a set of signature lines, whatever their order.

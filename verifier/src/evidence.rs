@@ -2,7 +2,9 @@
 //!
 //! Anyone can sign a directory, so its signature is never a reason to believe it. Everything is checked against the root key.
 
+mod comparison;
 mod directory;
+mod export;
 mod failure;
 mod lines;
 mod losses;
@@ -10,61 +12,95 @@ pub mod report;
 mod task;
 
 use std::io;
+use std::path::Path;
 
 use assent_evidence::{EvidenceError, FORMAT_ELEMENT, Loss, PAGE, Proven, Statement};
 use assent_ledger::evidence::Contents;
 
+use self::comparison::Comparison;
 use self::failure::Failure;
-use self::lines::Lines;
+use self::lines::{Lines, Summary};
 pub use self::task::Task;
 use crate::Verdict;
-use crate::args::UsageError;
+use crate::args::{self, Format, UsageError};
+use crate::input::Input;
 use crate::words::{Known, Words};
 
 /// Shown by `evidence --help`.
 pub const HELP: &str = "\
-assent-verify evidence DIR --root-key FILE|HEX [options]
+assent-verify evidence PATH --root-key FILE|HEX [options]
 
-Verifies a directory written by `assent evidence`, offline. Checks every entry and payload against the root key,
-renders the page again from them, and compares it with index.html.
+Verifies a directory written by `assent evidence`, or a zip or tar file of one, offline. Checks every entry and payload
+against the root key, renders the page again from them, and compares it with index.html.
 
   --root-key FILE|HEX       the ledger's root public key
   --signer FILE|HEX         require that this public key signed the directory
   --lineage FILE            report the loss that this signed lineage declares, even if the page omits it; repeatable
-  --require-page            reject a directory in the older format, whose page cannot be checked
-  --witness KEY|FILE        require a cosignature by this witness; repeatable
-  --time-authority FILE     require a timestamp by the RFC 3161 authority with this certificate; repeatable
+  --require-page            reject a directory in the older format, whose page cannot be checked; the default without
+                            the word `evidence`
   --approver-key TENANT=HEX require that the tenant's first approver key has this fingerprint; repeat it to accept the
                             key of each recovery
   --help                    print this help
 
-exit codes  0 VALID     2 usage or I/O error     10 INVALID     12 INCOMPLETE     14 UNTRUSTED
+See `assent-verify --help` for --origin, --json, --quiet and the external records: --known-checkpoint, --receipt,
+--witness, --time-authority, --archive and --as-of.
+
+exit codes  0 VALID     2 usage or I/O error     10 INVALID     11 DIVERGED     12 INCOMPLETE     14 UNTRUSTED
             The older format gives `ENTRIES VALID, PAGE NOT CHECKED` and 0, or 14 with --require-page.
 ";
 
-const KNOWN: Known = Known {
-    single: &["--root-key", "--signer"],
-    repeated: &["--witness", "--time-authority", "--lineage", "--approver-key"],
-    flags: &["--require-page"],
-};
+pub(crate) const KNOWN: Known =
+    Known { single: &["--signer"], repeated: &["--lineage", "--approver-key"], flags: &["--require-page"] };
+
+/// The verdict on a directory in the older format.
+const PAGE_NOT_CHECKED: &str = "ENTRIES VALID, PAGE NOT CHECKED";
 
 /// Parses the arguments after `evidence`; `None` means `--help`.
 pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Option<Task>, UsageError> {
-    let Some(words) = Words::read(&KNOWN, arguments)? else { return Ok(None) };
+    let Some(words) = Words::read_any(&[&args::SHARED, &KNOWN], arguments)? else { return Ok(None) };
     Task::of(&words).map(Some)
 }
 
 /// Verifies the directory; returns the verdict and the report.
 pub fn run(task: &Task) -> io::Result<(Verdict, String)> {
-    match check(task) {
-        Ok((headline, lines)) => Ok((Verdict::Valid, lines::to_text(&headline, &lines))),
-        Err(failure) => failure.judge().map(|(verdict, reason)| (verdict, format!("{verdict}: {reason}\n"))),
-    }
+    run_on(task, &Input::open(task.path())?)
 }
 
-fn check(task: &Task) -> Result<(String, Lines), Failure> {
-    let (directory, contents) = task.open()?;
-    if contents.about.iter().any(|(key, format)| key == "page" && format.starts_with("report/")) {
+pub(crate) fn run_on(task: &Task, input: &Input) -> io::Result<(Verdict, String)> {
+    print("assent/evidence-verification/1", task.format, check(task, input))
+}
+
+pub(crate) fn run_export(task: &Task, input: &Input, directory: &Path) -> io::Result<(Verdict, String)> {
+    print("assent/export-verification/1", task.format, export::check(task, input, directory))
+}
+
+fn print(tag: &str, format: Format, result: Result<Summary, Failure>) -> io::Result<(Verdict, String)> {
+    let (verdict, headline, lines) = match result {
+        Ok(summary) => (Verdict::Valid, summary.headline(), summary.lines),
+        Err(failure) => {
+            failure.judge().map(|(verdict, reason)| (verdict, format!("{verdict}: {reason}"), Lines::new()))?
+        }
+    };
+    let name = if headline.starts_with(PAGE_NOT_CHECKED) { "PAGE_NOT_CHECKED" } else { verdict.name() };
+    let json = lines::envelope(tag, name, verdict.exit_code(), &headline);
+    let json = json
+        .with("outside", lines::labelled(&lines, "outside"))
+        .with("not_checked", lines::labelled(&lines, "not checked"));
+    let text = match format {
+        Format::Json => lines::json_line(&json),
+        Format::Quiet => headline + "\n",
+        Format::Text => lines::to_text(&headline, &lines),
+    };
+    Ok((verdict, text))
+}
+
+pub(crate) fn is_report(contents: &Contents) -> bool {
+    contents.about.iter().any(|(key, format)| key == "page" && format.starts_with("report/"))
+}
+
+fn check(task: &Task, input: &Input) -> Result<Summary, Failure> {
+    let (directory, contents) = task.open(input)?;
+    if is_report(&contents) {
         return Err(io::Error::other("the directory is a report; verify it with `assent-verify report`").into());
     }
     let mut files = directory.files(&contents)?;
@@ -73,16 +109,17 @@ fn check(task: &Task) -> Result<(String, Lines), Failure> {
         Some(statement) => Loss::take_declared(statement.format, &mut files)?,
         None => Vec::new(),
     };
-    let proven = Proven::verify(&contents.origin, &task.root_key, &files)?;
+    let proven = Proven::verify(&contents.origin, &task.options.root_key, &files)?;
     let page = files.get(PAGE).ok_or_else(|| EvidenceError::Missing(PAGE.to_owned()))?;
     let (losses, loss_lines) = losses::check(task, &proven, statement.as_ref(), &[], &declared)?;
-    let (headline, mut lines) = match &statement {
-        Some(statement) => check_page(task, &proven, statement, page, &declared, &losses)?,
-        None => check_unversioned(task, &contents, &proven, page)?,
+    let (verdict, (text, mut lines)) = match &statement {
+        Some(statement) => ("VALID", check_page(task, &proven, statement, page, &declared, &losses)?),
+        None => (PAGE_NOT_CHECKED, check_unversioned(task, &contents, &proven, page)?),
     };
-    lines.extend(loss_lines);
-    lines.extend(lines::closing(task, &directory, &contents, &files, &proven, statement.as_ref())?);
-    Ok((headline, lines))
+    let comparison = Comparison::new(task, &proven.checkpoint)?;
+    let confirmation = lines::closing(task, (&directory, &contents, &files), &proven, statement.as_ref(), comparison)?;
+    lines.extend(loss_lines.into_iter().chain(confirmation.lines));
+    Summary::new(verdict, text + &confirmation.suffix, lines).beside(&directory.beside)
 }
 
 fn check_page(
@@ -101,7 +138,7 @@ fn check_page(
     lines.extend(lines::signatures(task, &statement.selector.tenant, &page)?);
     lines.push(lines::maker(statement));
     let (origin, completeness) = (&proven.checkpoint.origin, lines::completeness(page.completeness, losses));
-    Ok((format!("VALID: {} entries of {origin} and their page; {completeness}", page.entries), lines))
+    Ok((format!("{} entries of {origin} and their page; {completeness}", page.entries), lines))
 }
 
 /// A directory from before page formats were versioned. A forger can relabel any directory as one, so the verdict never starts with `VALID`.
@@ -118,7 +155,7 @@ fn check_unversioned(
     if let Some(record) = tenants.filter_map(|(_, tenant)| proven.records.iter().find(|r| r.tenant != *tenant)).next() {
         return Err(EvidenceError::OutOfScope { seq: record.seq, scope: "tenant" }.into());
     }
-    if !task.attesters.approvers.is_empty() {
+    if !task.options.attesters.approvers.is_empty() {
         return Err(Failure::ApproverKey(
             "the directory has the older format, without approvers' signatures".to_owned(),
         ));
@@ -132,8 +169,5 @@ fn check_unversioned(
         contents.about.iter().map(|(key, text)| ("not checked", format!("the maker's statement: {key} {text}"))),
     );
     let (count, origin) = (proven.records.len(), &contents.origin);
-    let headline = format!(
-        "ENTRIES VALID, PAGE NOT CHECKED: {count} entries of {origin}; {PAGE} has the older format and could state anything"
-    );
-    Ok((headline, lines))
+    Ok((format!("{count} entries of {origin}; {PAGE} has the older format and could state anything"), lines))
 }

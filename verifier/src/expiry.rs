@@ -96,12 +96,15 @@ struct MissingPacks {
 }
 
 /// A span with missing packs whose manifest no later entry has confirmed yet.
+#[derive(Clone)]
 pub(crate) struct UnconfirmedSpan {
     pub start: u64,
     pub shown: String,
     /// When those packs would expire under their tenants' previous classes.
     pub until: Time,
 }
+
+assent_evidence::stored! { UnconfirmedSpan { start, shown, until } }
 
 /// The retention of the spans that were verified so far.
 #[derive(Default)]
@@ -110,9 +113,9 @@ pub(crate) struct Retention {
     /// By the span's end.
     pub unconfirmed: BTreeMap<u64, UnconfirmedSpan>,
     /// Each tenant's class in its last span.
-    classes: BTreeMap<Hash, u32>,
+    pub classes: BTreeMap<Hash, u32>,
     /// The start and expiry of each span whose tenants' entries outlive those of all later spans.
-    outliving: Vec<(Seq, Time)>,
+    pub outliving: Vec<(Seq, Time)>,
     missing: BTreeMap<u32, MissingPacks>,
 }
 

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use assent_ledger::archive::{Base, Layout, SpanFolder, SpanObject};
+use assent_ledger::archive::{Base, KeyChange, Layout, SpanFolder, SpanObject};
 use assent_ledger::base::BaseMarked;
 use assent_ledger::chain::TenantHead;
 use assent_ledger::checkpoint::Checkpoint;
@@ -16,6 +16,7 @@ use assent_ledger::limits::SPAN_ENTRIES_MAX;
 use assent_ledger::manifest::Manifest;
 use assent_ledger::map::TenantMap;
 use assent_ledger::note::Note;
+use assent_ledger::seal::{KeyEndorsed, KeyRetired};
 
 use crate::expiry::{NEVER, SpanTail};
 use crate::finding::{Finding, Kind};
@@ -195,11 +196,11 @@ impl Walker<'_> {
         (self.state.head.size, self.state.head.last, self.state.frontier) = (size, base.last, base.frontier);
         (self.keyring, self.keys_until, self.keyring_before_next) = (keyring, size.0, None);
         self.previous = Some(previous);
-    }
-
-    /// The position at which verification last resumed; 0 if it never did.
-    pub(crate) fn resumed_at(&self) -> u64 {
-        self.coverage.expired.gaps.last().map_or(0, |gap| gap.end)
+        let body = |change: &KeyChange| match change {
+            KeyChange::Endorsed(body) => (KeyEndorsed::KIND.to_owned(), body.to_value()),
+            KeyChange::Retired(body) => (KeyRetired::KIND.to_owned(), body.to_value()),
+        };
+        (self.key_changes, self.base_at) = (base.keys.iter().map(body).collect(), size.0);
     }
 }
 

@@ -5,7 +5,7 @@
 //! `signatures` [{`tenant`, `signed_votes`, `unsigned_votes`, `keys` [{`seq`, `fingerprint`, `subject`, `recovery`}]}],
 //! `expired` {`entries`, `gaps` [{`start`, `end`}], `tenants` [{`id`, `before`}]},
 //! `log_keys` and `cosigners` [{`name`, `spans`}], `references`, `payloads`
-//! {`ciphertexts`, `opened`, `absent_objects`}, `anchors`, `receipts` {`given`, `confirmed`}, `as_of`, `not_checked`} and
+//! {`ciphertexts`, `opened`, `absent_objects`}, `anchors`, `receipts` {`given`, `confirmed`}, `as_of`, `resumed_at`, `not_checked`} and
 //! `findings` [{`kind`, `verdict`, `seq`, `before`, `path`, `tenant`, `detail`, `next`}]; what does not apply is left out.
 
 use std::collections::BTreeMap;
@@ -16,17 +16,23 @@ use assent_ledger::json::Value;
 use crate::attested::Attested;
 use crate::expiry::Expired;
 use crate::finding::{Finding, Verdict};
-use crate::report::{Coverage, Report};
+use crate::report::{Coverage, Extent, Report};
 
 impl Report {
     /// The report as canonical JSON, without a newline.
     pub fn to_json(&self) -> String {
+        self.json_within(&Extent::default())
+    }
+
+    pub(crate) fn json_within(&self, extent: &Extent) -> String {
+        let not_checked = self.coverage.not_checked.iter().cloned().chain(extent.not_checked());
+        let coverage = coverage(&self.coverage).with("not_checked", Value::list(not_checked));
         let value = Value::map([
             ("@v", Value::str("assent/verification/1")),
-            ("coverage", coverage(&self.coverage)),
+            ("coverage", coverage.with("resumed_at", Value::decimal(extent.resumed_at))),
             ("exit_code", Value::Int(u64::from(self.verdict.exit_code()))),
             ("findings", Value::List(self.findings.iter().map(finding).collect())),
-            ("headline", Value::str(self.headline())),
+            ("headline", Value::str(self.headline_within(extent))),
             ("verdict", Value::str(self.verdict.name())),
         ]);
         // The keys above are narrow and the nesting is shallow: writing cannot fail.
@@ -61,7 +67,6 @@ fn coverage(c: &Coverage) -> Value {
         ("payloads", payloads),
         ("receipts", Value::map(receipts.map(|(k, n)| (k, Value::decimal(n))))),
         ("anchors", Value::List(c.anchors.iter().map(|s| Value::decimal(*s)).collect())),
-        ("not_checked", Value::List(c.not_checked.iter().map(|n| Value::str(n.as_str())).collect())),
     ]);
     if let Some(origin) = &c.origin {
         value = value.with("origin", origin.as_str());

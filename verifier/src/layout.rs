@@ -5,13 +5,15 @@ use std::fs;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use assent_ledger::archive::{Layout, SharedSpans, SpanFolder, SpanName, SpanObject, ledger_prefix};
+use assent_ledger::archive::{Base, Layout, SharedSpans, SpanFolder, SpanName, SpanObject, ledger_prefix};
 use assent_ledger::ids::{Origin, TreeSize};
 use assent_ledger::keys::PublicKey;
 use assent_ledger::limits::{LINEAGE_BYTES_MAX, NOTE_BYTES_MAX};
 use assent_ledger::lineage::{self, Lineage};
+use assent_ledger::witness;
 
 use crate::VerifyError;
+use crate::input::SEARCH_DEPTH_MAX;
 use crate::packs::Packs;
 use crate::side_files::is_side_file;
 use crate::stream::Place;
@@ -145,9 +147,6 @@ impl SpanDir {
     }
 }
 
-/// Levels below the given directory that are searched for ledgers. Unpacking a zip file adds one or two.
-const SEARCH_DEPTH_MAX: usize = 3;
-
 /// Chooses the ledger: the one of `origin`, or the only one. `dir` is a ledger's own directory or one above it. `None` if there is no ledger.
 pub fn find_ledger(
     dir: &Path,
@@ -181,6 +180,13 @@ pub fn find_ledger(
 fn is_ledger(dir: &Path) -> bool {
     let shares_spans = is_file(&dir.join(SharedSpans::FILE)) && has_spans(&dir.join(".."));
     has_spans(dir) || shares_spans || (is_dir(&dir.join(lineage::NOTES)) && !later_archives(dir).is_empty())
+}
+
+/// Whether the format defines a name in a ledger's directory.
+pub fn is_ledger_entry(name: &str) -> bool {
+    let is_later_archive = name.strip_prefix("from-").is_some_and(|number| number.parse::<u32>().is_ok());
+    let folders = [Base::FOLDER, witness::FOLDER, lineage::NOTES, SharedSpans::FILE];
+    is_later_archive || folders.contains(&name) || Layout::ALL.iter().any(|layout| layout.folder() == name)
 }
 
 fn has_spans(dir: &Path) -> bool {

@@ -1,7 +1,7 @@
 //! The offline verifier of Assent: reads an anchored directory and says whether it is what the ledger's quorum signed.
 //!
 //! Architecture Invariant: this crate opens no socket and trusts one public key. It reads files, streams them, and keeps per
-//! tenant one chain head and per ledger O(log n) hashes; one span's leaf hashes (at most 2^20) are held while it is checked.
+//! tenant one chain head and per ledger O(log n) hashes; each thread holds the leaf hashes (at most 2^20) of a few spans.
 
 mod anchors;
 mod approvers;
@@ -13,15 +13,20 @@ mod classify;
 mod content;
 mod diagnose;
 mod expiry;
+mod export;
 mod finding;
 mod gaps;
+mod input;
 mod json;
 mod keys;
 mod layout;
 mod losses;
 mod packs;
 mod payloads;
+mod prefetch;
+mod progress;
 mod receipts;
+mod reference;
 mod report;
 mod seals;
 mod side_files;
@@ -34,6 +39,7 @@ mod walk;
 mod words;
 
 pub mod args;
+pub mod command;
 pub mod evidence;
 #[cfg(feature = "replay")]
 pub mod replay;

@@ -3,10 +3,9 @@
 use std::io::{ErrorKind, Write as _};
 use std::process::ExitCode;
 
-use assent_verifier::args::{self, Command};
-use assent_verifier::evidence;
+use assent_evidence::is_hidden;
 use assent_verifier::show::{self, ShowError};
-use assent_verifier::verify;
+use assent_verifier::{command, evidence};
 
 /// Usage and I/O errors; no verdict.
 const EXIT_USAGE: u8 = 2;
@@ -16,6 +15,7 @@ const EXIT_UNTRUSTED: u8 = 14;
 
 fn main() -> ExitCode {
     let mut arguments: Vec<String> = std::env::args_os().skip(1).map(|a| a.to_string_lossy().into_owned()).collect();
+    command::show_progress();
     if arguments.first().is_some_and(|first| first == "show") {
         return show(arguments.split_off(1));
     }
@@ -32,24 +32,14 @@ fn main() -> ExitCode {
         return print(concat!("assent-verify ", env!("CARGO_PKG_VERSION"), "\n"), 0);
     }
     let may_be_secret = names_a_key_file(&arguments);
-    match args::parse(arguments) {
-        Ok(Command::Help) => print(args::HELP, 0),
-        Ok(Command::Verify { options, json, quiet }) => match verify(&options) {
-            Ok(report) => {
-                if may_be_secret && report.verdict.exit_code() == EXIT_UNTRUSTED {
-                    let note =
-                        "--root-key names a .key file, which may be a secret key; use the file that ends in .pub";
-                    let _ = writeln!(std::io::stderr(), "assent-verify: {note}");
-                }
-                let text = match (json, quiet) {
-                    (true, _) => format!("{}\n", report.to_json()),
-                    (false, true) => format!("{}\n", report.headline()),
-                    (false, false) => report.to_text(),
-                };
-                print(&text, report.verdict.exit_code())
+    match command::run(arguments) {
+        Ok((code, text)) => {
+            if may_be_secret && code == EXIT_UNTRUSTED {
+                let note = "--root-key names a .key file, which may be a secret key; use the file that ends in .pub";
+                let _ = writeln!(std::io::stderr(), "assent-verify: {note}");
             }
-            Err(error) => fail(&error.to_string()),
-        },
+            print(&text, code)
+        }
         Err(error) => fail(&error.to_string()),
     }
 }
@@ -138,6 +128,8 @@ fn print(text: &str, code: u8) -> ExitCode {
 }
 
 fn fail(message: &str) -> ExitCode {
-    let _ = writeln!(std::io::stderr(), "assent-verify: {message}");
+    // A message can quote the names of files that the operator chose.
+    let escape = |c: char| if c != '\n' && is_hidden(c) { c.escape_unicode().to_string() } else { c.to_string() };
+    let _ = writeln!(std::io::stderr(), "assent-verify: {}", message.chars().map(escape).collect::<String>());
     ExitCode::from(EXIT_USAGE)
 }

@@ -1,5 +1,8 @@
 //! Receipts that were kept outside: each must be in the archive at its position with the same leaf, signed by an endorsed key.
 
+mod excerpt;
+
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
@@ -23,6 +26,8 @@ struct Claim {
     file: usize,
     line: usize,
     found: Option<bool>,
+    /// The entry's time; `None` if the leaf is malformed or of another ledger than an excerpt's.
+    time: Option<Time>,
 }
 
 /// Receipts in the order of their positions.
@@ -31,6 +36,8 @@ pub struct Receipts {
     files: Vec<PathBuf>,
     claims: Vec<Claim>,
     next: usize,
+    /// For an excerpt: each claim's index and the predecessor that it names, by tenant and position in that tenant's chain.
+    by_tenant: BTreeMap<String, BTreeMap<u64, (usize, Hash)>>,
 }
 
 /// What became of the receipts.
@@ -65,7 +72,14 @@ impl Receipts {
                 let receipt = Receipt::parse(bytes).map_err(|e| malformed(e.to_string()))?;
                 let seq = receipt.first_seq.0.checked_add(receipt.index);
                 let seq = seq.ok_or_else(|| malformed("its position exceeds 2^64".to_owned()))?;
-                claims.push(Claim { seq, leaf: leaf_hash(receipt.leaf.as_bytes()), file, line, found: None });
+                claims.push(Claim {
+                    seq,
+                    leaf: leaf_hash(receipt.leaf.as_bytes()),
+                    file,
+                    line,
+                    found: None,
+                    time: None,
+                });
                 Ok(())
             })?;
             if claims.last().is_none_or(|claim: &Claim| claim.file != file) {
@@ -73,12 +87,17 @@ impl Receipts {
             }
         }
         claims.sort_by_key(|c| (c.seq, c.file, c.line));
-        Ok(Receipts { files: files.to_vec(), claims, next: 0 })
+        Ok(Receipts { files: files.to_vec(), claims, next: 0, by_tenant: BTreeMap::new() })
     }
 
     /// Whether there are none.
     pub fn is_empty(&self) -> bool {
         self.claims.is_empty()
+    }
+
+    /// Whether one is of an entry before `size`.
+    pub fn precede(&self, size: u64) -> bool {
+        self.claims.first().is_some_and(|claim| claim.seq < size)
     }
 
     /// Compares those within a verified span, given its leaf hashes.
@@ -140,16 +159,16 @@ fn keep_first(findings: &mut Vec<Finding>, finding: Finding) {
     }
 }
 
-fn judge(claim: &Claim, error: Option<ReceiptError>, bytes: &[u8], end: End<'_>) -> Option<Finding> {
+fn unverified(seq: u64, error: &ReceiptError) -> Finding {
     match error {
-        None => {}
-        Some(error @ ReceiptError::OtherLedger { .. }) => {
-            return Some(Finding::new(Kind::ReceiptForeign, claim.seq, error.to_string()));
-        }
-        Some(error) => {
-            let detail = format!("the receipt does not verify: {error}");
-            return Some(Finding::new(Kind::ReceiptUntrusted, claim.seq, detail));
-        }
+        ReceiptError::OtherLedger { .. } => Finding::new(Kind::ReceiptForeign, seq, error.to_string()),
+        _ => Finding::new(Kind::ReceiptUntrusted, seq, format!("the receipt does not verify: {error}")),
+    }
+}
+
+fn judge(claim: &Claim, error: Option<ReceiptError>, bytes: &[u8], end: End<'_>) -> Option<Finding> {
+    if let Some(error) = error {
+        return Some(unverified(claim.seq, &error));
     }
     match claim.found {
         Some(true) => None,

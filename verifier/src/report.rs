@@ -11,6 +11,7 @@ use crate::approvers;
 use crate::attested::Attested;
 use crate::expiry::Expired;
 use crate::finding::{Finding, Verdict};
+use crate::input::Beside;
 use crate::losses;
 use crate::payloads::Stats;
 use crate::receipts::Checked;
@@ -59,6 +60,40 @@ pub struct Coverage {
     pub expired: Expired,
     /// What was not checked, in words.
     pub not_checked: Vec<String>,
+}
+
+/// Follows a valid verdict that rests on the operator's signatures alone.
+pub(crate) const UNCONFIRMED: &str = "; no external record confirms it";
+
+const FULL_VERIFICATION: &str = "everything was reread: the options, the lineage or the verifier have changed, a receipt or checkpoint \
+                                 precedes the saved state, or its span has expired";
+
+/// The part of the given path that the command line left out.
+#[derive(Debug, Default)]
+pub(crate) struct Extent {
+    pub has_state: bool,
+    /// The size of the saved state from which it continued; 0 if it read everything.
+    pub resumed_at: u64,
+    pub beside: Beside,
+}
+
+impl Extent {
+    pub fn not_checked(&self) -> Vec<String> {
+        let at = self.resumed_at;
+        let unread = (at > 0).then(|| {
+            format!("entries 0 to {at} exclusive, and whether their objects still exist: --state covers them")
+        });
+        unread.into_iter().chain(self.beside.notice()).collect()
+    }
+}
+
+/// The known checkpoints and receipts that agree, in words.
+pub(crate) fn kept_records(sizes: &[u64], receipts: Checked) -> Vec<String> {
+    let mut sizes: Vec<String> = sizes.iter().map(ToString::to_string).collect();
+    sizes.dedup();
+    let checkpoints = (!sizes.is_empty()).then(|| format!("known checkpoints agree at size {}", sizes.join(", ")));
+    let Checked { given, confirmed } = receipts;
+    checkpoints.into_iter().chain((given > 0).then(|| format!("{confirmed} of {given} receipts confirmed"))).collect()
 }
 
 /// A verdict with its grounds.
@@ -113,10 +148,18 @@ impl Report {
 
     /// The verdict line. Valid is never said without the size and the time up to which it holds.
     pub fn headline(&self) -> String {
+        self.headline_within(&Extent::default())
+    }
+
+    pub(crate) fn headline_within(&self, extent: &Extent) -> String {
         let Coverage { size, seal_time, .. } = &self.coverage;
-        let loss = losses::summary(&self.findings);
+        let mut remarks = losses::summary(&self.findings);
+        remarks
+            .extend((extent.resumed_at > 0).then(|| format!("; entries before {} were not reread", extent.resumed_at)));
+        remarks.extend((!extent.beside.files.is_empty()).then_some("; other files beside it are unverified"));
+        remarks.extend((!self.is_confirmed()).then_some(UNCONFIRMED));
         match self.decisive() {
-            None => format!("VALID up to size {size}, time {seal_time}{loss}"),
+            None => format!("VALID up to size {size}, time {seal_time}{remarks}"),
             Some(f) => {
                 let to = f.before.map_or_else(String::new, |b| format!(" (at or after it, before {b})"));
                 format!("{} {} at entry {}{to}", self.verdict, f.kind, f.seq)
@@ -126,8 +169,12 @@ impl Report {
 
     /// The whole report in lines.
     pub fn to_text(&self) -> String {
+        self.text_within(&Extent::default())
+    }
+
+    pub(crate) fn text_within(&self, extent: &Extent) -> String {
         let c = &self.coverage;
-        let mut out = self.headline();
+        let mut out = self.headline_within(extent);
         out.push('\n');
         // Writing to a string cannot fail.
         let mut line = |name: &str, text: &str| {
@@ -135,7 +182,10 @@ impl Report {
         };
         line("ledger", &c.origin.as_ref().map_or_else(|| "unknown".to_owned(), ToString::to_string));
         let from = if c.spans > 0 { format!(", {} to {}", c.first_time, c.seal_time) } else { String::new() };
-        line("verified", &format!("entries {} exclusive in {} spans{from}", self.verified_ranges(), c.spans));
+        line(
+            "verified",
+            &format!("entries {} exclusive in {} spans{from}", self.verified_ranges(extent.resumed_at), c.spans),
+        );
         for (id, count) in &c.tenants {
             line("tenant", &format!("{}: {count} entries", self.tenant(id)));
         }
@@ -163,8 +213,12 @@ impl Report {
             line("approvals", &format!("{tenant}: {}", approvers::totals(summary)));
             summary.anchors.iter().for_each(|anchor| line("approver key", &approvers::describe(tenant, anchor)));
         }
-        line("outside", &self.outside());
-        for note in &c.not_checked {
+        let records = Some(self.external_records().join("; ")).filter(|records| !records.is_empty());
+        line("outside", records.as_deref().unwrap_or("no external record confirms the archive"));
+        if extent.has_state && extent.resumed_at == 0 && self.verdict == Verdict::Valid {
+            line("state", FULL_VERIFICATION);
+        }
+        for note in c.not_checked.iter().chain(&extent.not_checked()) {
             line("not checked", note);
         }
         for f in &self.findings {
@@ -173,11 +227,11 @@ impl Report {
         out
     }
 
-    fn verified_ranges(&self) -> String {
+    fn verified_ranges(&self, mut start: u64) -> String {
         let Coverage { size, expired, .. } = &self.coverage;
-        let (mut ranges, mut start) = (Vec::new(), 0);
+        let mut ranges = Vec::new();
         for gap in expired.gaps.iter().filter(|gap| gap.end < *size) {
-            ranges.extend((gap.start > 0).then(|| format!("{start} to {}", gap.start)));
+            ranges.extend((gap.start > start).then(|| format!("{start} to {}", gap.start)));
             start = gap.end;
         }
         ranges.push(format!("{start} to {size}"));
@@ -193,28 +247,28 @@ impl Report {
         }
     }
 
-    fn outside(&self) -> String {
+    fn is_confirmed(&self) -> bool {
+        let Coverage { anchors, receipts, as_of, attested, .. } = &self.coverage;
+        let has_checkpoint = anchors.iter().any(|size| *size > 0);
+        has_checkpoint || receipts.confirmed > 0 || as_of.is_some() || attested.values().any(|it| it.count > 0)
+    }
+
+    /// The external records that agree with the archive, in words.
+    pub(crate) fn external_records(&self) -> Vec<String> {
         let c = &self.coverage;
-        let mut parts = Vec::new();
-        if !c.anchors.is_empty() {
-            let sizes: Vec<String> = c.anchors.iter().map(ToString::to_string).collect();
-            parts.push(format!("known checkpoints agree at size {}", sizes.join(", ")));
-        }
-        if c.receipts.given > 0 {
-            parts.push(format!("{} of {} receipts confirmed", c.receipts.confirmed, c.receipts.given));
-        }
+        let mut parts = kept_records(&c.anchors, c.receipts);
         if let Some(time) = c.as_of {
             parts.push(format!("no seal was overdue at {time}"));
         }
         if c.attested.values().any(|attested| attested.count > 0) {
             parts.push("the attestations above".to_owned());
         }
-        if parts.is_empty() { "no external record confirms the archive".to_owned() } else { parts.join("; ") }
+        parts
     }
 
     fn finding(&self, f: &Finding, out: &mut String) {
         let label = if f.kind.verdict() == Verdict::Valid { "notice" } else { "finding" };
-        let _ = writeln!(out, "{label} {}: entry {}: {}", f.kind, f.seq, f.detail);
+        let _ = writeln!(out, "{label} {}: entry {}: {}", f.kind, f.seq, printable(&f.detail));
         if let Some(path) = &f.path {
             let _ = writeln!(out, "  where        {}", printable(path));
         }

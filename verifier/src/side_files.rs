@@ -27,6 +27,11 @@ const NAMES: &[&str] = &[
     "@Recently-Snapshot",
     ".@__thumb",
     ".streams",
+    // The snapshots of NetApp, ZFS and Btrfs
+    ".snapshot",
+    "~snapshot",
+    ".zfs",
+    ".snapshots",
     // git
     ".git",
     ".gitattributes",

@@ -38,7 +38,12 @@ struct Roots {
 
 impl Walker<'_> {
     /// Verifies one span and takes it over; what is returned is why it was not.
-    pub(crate) fn span(&mut self, span: &SpanDir, last: bool) -> Result<Vec<Finding>, VerifyError> {
+    pub(crate) fn span(
+        &mut self,
+        span: &SpanDir,
+        prefetched: Option<Content>,
+        last: bool,
+    ) -> Result<Vec<Finding>, VerifyError> {
         let start = span.start();
         if span.end() - start > limits::SPAN_ENTRIES_MAX {
             let detail = format!("the span exceeds the limit of {} entries", limits::SPAN_ENTRIES_MAX);
@@ -58,8 +63,9 @@ impl Walker<'_> {
             return Ok(vec![finding]);
         }
         let ids = only(self);
-        let mut content =
-            content::read(span, &self.state, &self.system, ids.as_deref(), &mut self.audits, &mut self.buffer)?;
+        let read = || content::read(span, (&self.state.origin, &self.system), ids.as_deref(), &mut self.buffer);
+        let mut content = prefetched.map_or_else(read, Ok)?;
+        content.join(span, &self.state, ids.as_deref(), &mut self.audits)?;
         let roots = self.roots(span, &content);
         let stated = signed.manifest.as_ref().ok().map(VerifiedManifest::manifest);
         if !self.fits(span, &content, &roots, stated, &signed) {
@@ -302,7 +308,7 @@ impl Walker<'_> {
             let Some(record) = self.recent.get(&reference.size) else {
                 let oldest = self.recent.keys().next().copied().unwrap_or(0);
                 let dropped = self.recent.len() >= RECENT_SPANS_MAX && reference.size < oldest;
-                if dropped || (1..=self.resumed_at()).contains(&reference.size) {
+                if dropped || (1..=self.base_at).contains(&reference.size) {
                     continue;
                 }
                 let detail =
@@ -350,12 +356,20 @@ impl Walker<'_> {
         self.previous = Some(Previous { digest, root: roots.tree });
         let lines = trust::committed_lines(&self.keyring, checkpoint);
         let lines = lines_digest(lines.iter().map(ToString::to_string));
-        let record = SpanRecord { start: span.start(), checkpoint: digest, manifest: manifest.digest(), lines };
+        let record = SpanRecord {
+            start: span.start(),
+            root: roots.tree,
+            checkpoint: digest,
+            manifest: manifest.digest(),
+            lines,
+        };
         self.recent.insert(span.end(), record);
         if self.recent.len() > RECENT_SPANS_MAX {
             self.recent.pop_first();
         }
         self.state.frontier = roots.frontier;
+        self.newest = Some(checkpoint.clone());
+        self.key_changes.extend(content.key_changes);
         let last = content.leaves.last().copied().unwrap_or(self.state.head.last);
         self.state.head.size = span.name.end;
         (self.state.head.last, self.state.head.time) = (last, content.last_time);
@@ -418,7 +432,7 @@ impl Walker<'_> {
         if self.coverage.spans == 0 {
             self.coverage.first_time = content.first_time;
         }
-        let since = if span.start() == self.resumed_at() { content.first_time } else { self.coverage.seal_time };
+        let since = if span.start() == self.base_at { content.first_time } else { self.coverage.seal_time };
         let took = content.last_time.0.saturating_sub(since.0) / 1_000_000;
         let interval = self.keyring.created().map_or(u64::MAX, |c| u64::from(c.interval_max_seconds));
         if took > interval && self.notices.len() < NOTICES_MAX {

@@ -1,8 +1,50 @@
-//! Makes untrusted text safe to print.
+//! The terminal: makes untrusted text safe to print, and shows progress.
+
+use std::io::{self, IsTerminal as _, Write as _};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
 
 use assent_evidence::is_hidden;
+
+const REDRAW_INTERVAL: Duration = Duration::from_millis(250);
+
+static SHOWS_PROGRESS: AtomicBool = AtomicBool::new(false);
 
 /// The text on one line, with control and invisible characters escaped.
 pub fn printable(text: &str) -> String {
     text.chars().map(|c| if is_hidden(c) { c.escape_unicode().to_string() } else { c.to_string() }).collect()
+}
+
+/// Makes each [`Meter`] draw on standard error, if that is a terminal.
+pub fn show_progress() {
+    SHOWS_PROGRESS.store(io::stderr().is_terminal(), Ordering::Relaxed);
+}
+
+/// One line that counts verified entries. It disappears when it is dropped.
+pub struct Meter {
+    total: u64,
+    drawn: Instant,
+    is_visible: bool,
+}
+
+impl Meter {
+    pub fn new(total: u64) -> Meter {
+        Meter { total, drawn: Instant::now(), is_visible: false }
+    }
+
+    pub fn show(&mut self, position: u64) {
+        if SHOWS_PROGRESS.load(Ordering::Relaxed) && self.drawn.elapsed() >= REDRAW_INTERVAL {
+            let percent = position.saturating_mul(100) / self.total.max(1);
+            let _ = write!(io::stderr(), "\rverifying entry {position} of {} ({percent} %)", self.total);
+            (self.drawn, self.is_visible) = (Instant::now(), true);
+        }
+    }
+}
+
+impl Drop for Meter {
+    fn drop(&mut self) {
+        if self.is_visible {
+            let _ = write!(io::stderr(), "\r\x1b[K");
+        }
+    }
 }

@@ -4,23 +4,28 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use assent_ledger::archive::SpanFolder;
 use assent_ledger::chain::Head;
+use assent_ledger::checkpoint::VerifiedCheckpoint;
 use assent_ledger::endorse::Keyring;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Origin, TenantId, Time, TreeSize};
+use assent_ledger::json::Value;
 use assent_ledger::map::{TenantMap, opaque_tenant_id};
 use assent_ledger::tree::Frontier;
 
 use crate::anchors::Anchors;
 use crate::approvers::{self, Audits};
 use crate::attested::Attestations;
-use crate::content::State;
+use crate::content::{self, Content, State};
 use crate::expiry::{Horizon, Retention};
 use crate::finding::{Finding, Kind};
 use crate::gaps::{Gap, Resumption};
 use crate::layout::{self, LedgerDir, SpanDir};
+use crate::prefetch::{self, Prefetched};
+use crate::progress::Progress;
 use crate::receipts::{End, Receipts};
 use crate::report::{Coverage, Report};
 use crate::side_files::{self, LINE_ENDINGS, is_side_file};
+use crate::terminal::Meter;
 use crate::{Options, VerifyError, bases, losses};
 
 /// The last verified checkpoint.
@@ -34,9 +39,15 @@ pub(crate) struct Previous {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct SpanRecord {
     pub start: u64,
+    pub root: Hash,
     pub checkpoint: Hash,
     pub manifest: Hash,
     pub lines: Hash,
+}
+
+assent_evidence::stored! {
+    Previous { digest, root }
+    SpanRecord { start, root, checkpoint, manifest, lines }
 }
 
 /// So many earlier spans are kept for comparison; what speaks of older ones is not compared.
@@ -52,6 +63,14 @@ pub(crate) struct Walker<'a> {
     pub keyring_before_next: Option<Keyring>,
     /// The checkpoint sizes of the archive's bases.
     pub bases: BTreeSet<TreeSize>,
+    /// The position at which verification last continued from a base; 0 if it never did.
+    pub base_at: u64,
+    /// The position at which it continued from a saved state, likewise.
+    pub saved_at: u64,
+    /// The type and body of each endorsement and retirement in the verified spans.
+    pub key_changes: Vec<(String, Value)>,
+    /// The checkpoint of the last verified span.
+    pub newest: Option<VerifiedCheckpoint>,
     pub gaps: Vec<Gap>,
     pub retention: Retention,
     /// The span behind the one that is verified.
@@ -78,13 +97,22 @@ pub(crate) struct Walker<'a> {
 
 /// Verifies an anchored directory.
 pub fn verify(options: &Options) -> Result<Report, VerifyError> {
-    let anchors = Anchors::load(&options.known_checkpoints)?;
+    Ok(verify_with(options, Anchors::load(&options.known_checkpoints)?, None, |_| ())?.0)
+}
+
+/// Verifies it against `anchors`, from the saved state if possible. `inspect` sees the end of the walk, unless there is nothing to walk.
+pub(crate) fn verify_with<T>(
+    options: &Options,
+    anchors: Anchors,
+    saved: Option<Progress>,
+    inspect: impl FnOnce(&Walker<'_>) -> T,
+) -> Result<(Report, Option<T>), VerifyError> {
     let receipts = Receipts::load(&options.receipts)?;
     let outside = !receipts.is_empty() || anchors.largest() > 0;
     let nothing = |detail: &str| {
         let kind = if outside { Kind::TailCut } else { Kind::NothingAnchored };
         let coverage = Coverage { origin: options.origin.clone(), ..Coverage::default() };
-        Ok(Report::new(coverage, vec![Finding::new(kind, 0, detail)]))
+        Ok((Report::new(coverage, vec![Finding::new(kind, 0, detail)]), None))
     };
     let Some(ledger) = layout::find_ledger(&options.dir, options.origin.as_ref(), &options.root_key)? else {
         return nothing("the directory contains no such ledger: <ledger>/spans and <ledger>/spans.2 are missing");
@@ -99,7 +127,7 @@ pub fn verify(options: &Options) -> Result<Report, VerifyError> {
     let Some(first) = folders.first() else { return nothing("the ledger's directory contains no span") };
     let origin = match origin(options, &ledger, *first)? {
         Ok(origin) => origin,
-        Err(finding) => return Ok(Report::new(Coverage::default(), with_causes(&ledger, vec![finding]))),
+        Err(finding) => return Ok((Report::new(Coverage::default(), with_causes(&ledger, vec![finding])), None)),
     };
     let mut walker = Walker::new(options, &ledger, origin, anchors, receipts);
     walker.attestations = Attestations::list(&ledger)?;
@@ -108,7 +136,18 @@ pub fn verify(options: &Options) -> Result<Report, VerifyError> {
     walker.debris = side_files;
     walker.coverage.not_checked.extend(unknown.iter().map(|name| format!("{name}, which is not a span directory")));
     walker.retention.horizon = Horizon::read(&ledger, &folders, &walker.system);
-    walker.walk(&folders)
+    let rest = match saved {
+        Some(saved) => walker.continue_from(saved, &folders)?,
+        None => &folders,
+    };
+    let (origin, system, ids) = (walker.state.origin.clone(), walker.system, only(&walker));
+    let read = |folder, buffer: &mut Vec<u8>| {
+        let span = layout::open_span(&ledger, folder).ok()?;
+        let content = content::read(&span, (&origin, &system), ids.as_deref(), buffer).ok()?;
+        Some((span, content))
+    };
+    let findings = prefetch::scope(rest, &read, |spans| walker.walk(rest, spans))?;
+    Ok((Report::new(walker.coverage.clone(), findings), Some(inspect(&walker))))
 }
 
 /// The ledger's origin: the caller's, or that of the first span, or that of a base.
@@ -160,6 +199,10 @@ impl<'a> Walker<'a> {
             keys_until: 0,
             keyring_before_next: None,
             bases: bases::list(ledger),
+            base_at: 0,
+            saved_at: 0,
+            key_changes: Vec::new(),
+            newest: None,
             gaps: Vec::new(),
             retention: Retention::default(),
             next: None,
@@ -181,11 +224,20 @@ impl<'a> Walker<'a> {
         }
     }
 
-    fn walk(mut self, mut rest: &[SpanFolder]) -> Result<Report, VerifyError> {
-        let ledger = self.ledger;
+    fn walk(
+        &mut self,
+        folders: &[SpanFolder],
+        spans: &mut Prefetched<(SpanDir, Content)>,
+    ) -> Result<Vec<Finding>, VerifyError> {
+        let (ledger, mut rest) = (self.ledger, folders);
+        let mut meter = Meter::new(folders.last().map_or(0, |last| last.span.end.0));
         while let Some((folder, later)) = rest.split_first() {
-            let (mut span, due) = (layout::open_span(ledger, *folder)?, self.state.head.size.0);
-            let mut context = (due > 0 && due == self.resumed_at())
+            // A span that could not be prefetched is read again here, which reports the error in its turn.
+            let (span, content) = spans.take(folders.len() - rest.len()).unzip();
+            let (mut span, due) =
+                (span.map_or_else(|| layout::open_span(ledger, *folder), Ok)?, self.state.head.size.0);
+            meter.show(due);
+            let mut context = (due > 0 && due == self.base_at)
                 .then(|| "verification resumed at this span's base, which may be the altered object".to_owned());
             if span.start() > due || (span.start() == due && self.lacks_shared(&span)) {
                 match self.resume(rest)? {
@@ -214,7 +266,7 @@ impl<'a> Walker<'a> {
             self.excuse_packs(&mut span);
             self.pass_over(&span);
             self.next = later.first().copied();
-            let mut findings = self.span(&span, later.is_empty())?;
+            let mut findings = self.span(&span, content, later.is_empty())?;
             if !findings.is_empty() {
                 self.date_findings(&span, &mut findings);
                 return self.broken(ledger, explained(findings), Some(&span), later);
@@ -227,12 +279,12 @@ impl<'a> Walker<'a> {
 
     /// The archive does not hold: `findings` say where first, `span` is that span unless it is missing, and `rest` lies behind it.
     fn broken(
-        mut self,
+        &mut self,
         ledger: &LedgerDir,
         findings: Vec<Finding>,
         span: Option<&SpanDir>,
         rest: &[SpanFolder],
-    ) -> Result<Report, VerifyError> {
+    ) -> Result<Vec<Finding>, VerifyError> {
         if !self.anchors.is_empty() || !self.receipts.is_empty() || self.options.as_of.is_some() {
             self.coverage
                 .not_checked
@@ -245,7 +297,7 @@ impl<'a> Walker<'a> {
         all.extend(self.retention.notices());
         all.append(&mut self.notices);
         self.note_debris();
-        Ok(Report::new(self.coverage, all))
+        Ok(all)
     }
 
     /// Remembers what lies in a span's folder without belonging to the archive.
@@ -258,12 +310,13 @@ impl<'a> Walker<'a> {
     }
 
     /// The archive holds in itself: compare it with checkpoints, receipts and the time.
-    fn finish(mut self) -> Result<Report, VerifyError> {
+    fn finish(&mut self) -> Result<Vec<Finding>, VerifyError> {
         let size = self.state.head.size.0;
         let mut findings = self.attest_end()?;
         if let Some(id) = self.options.tenant
             && !self.coverage.tenants.contains_key(&id)
             && self.coverage.tenant_proven == 0
+            && self.saved_at == 0
         {
             findings.push(Finding::new(Kind::TenantUnknown, 0, "no span contains entries of this tenant").of(id));
         }
@@ -287,9 +340,9 @@ impl<'a> Walker<'a> {
             self.coverage.not_checked.push(note.to_owned());
         }
         findings.extend(self.retention.notices());
-        findings.append(&mut self.notices);
+        findings.extend(self.notices.iter().cloned());
         self.note_debris();
-        Ok(Report::new(self.coverage, findings))
+        Ok(findings)
     }
 
     fn signed_approvals(&mut self) -> Vec<Finding> {
@@ -329,7 +382,7 @@ impl<'a> Walker<'a> {
     }
 }
 
-fn weight(kind: Kind) -> u8 {
+pub(crate) fn weight(kind: Kind) -> u8 {
     match kind.verdict() {
         crate::Verdict::Diverged => 0,
         crate::Verdict::Invalid => 1,

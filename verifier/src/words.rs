@@ -14,6 +14,12 @@ pub struct Known {
     pub flags: &'static [&'static str],
 }
 
+impl Known {
+    fn has(&self, option: &str) -> bool {
+        [self.single, self.repeated, self.flags].iter().any(|options| options.contains(&option))
+    }
+}
+
 /// What was given.
 #[derive(Default)]
 pub struct Words {
@@ -25,6 +31,14 @@ pub struct Words {
 impl Words {
     /// Reads what follows a command; `None` when help was asked for.
     pub fn read(known: &Known, arguments: impl IntoIterator<Item = String>) -> Result<Option<Words>, UsageError> {
+        Words::read_any(&[known], arguments)
+    }
+
+    /// The same with the options of several tables.
+    pub fn read_any(
+        known: &[&Known],
+        arguments: impl IntoIterator<Item = String>,
+    ) -> Result<Option<Words>, UsageError> {
         let mut arguments = arguments.into_iter();
         let mut words = Words::default();
         while let Some(argument) = arguments.next() {
@@ -33,12 +47,15 @@ impl Words {
                 _ => (argument, None),
             };
             // `--from` is the former spelling of `--since`.
-            let name = if name == "--from" && known.single.contains(&"--since") { "--since".to_owned() } else { name };
-            let named = |options: &'static [&'static str]| options.iter().copied().find(|option| *option == name);
+            let name =
+                if name == "--from" && known.iter().any(|it| it.has("--since")) { "--since".to_owned() } else { name };
+            let named = |options: fn(&Known) -> &'static [&'static str]| {
+                known.iter().flat_map(|it| options(it)).copied().find(|option| *option == name)
+            };
             if matches!(name.as_str(), "--help" | "-h") && inline.is_none() {
                 return Ok(None);
             }
-            if let Some(flag) = named(known.flags).filter(|_| inline.is_none()) {
+            if let Some(flag) = named(|it| it.flags).filter(|_| inline.is_none()) {
                 if words.has(flag) {
                     return Err(UsageError::Twice(name));
                 }
@@ -51,8 +68,8 @@ impl Words {
                 }
                 continue;
             }
-            let single = named(known.single);
-            let option = single.or_else(|| named(known.repeated)).ok_or_else(|| UsageError::Unknown(name.clone()))?;
+            let single = named(|it| it.single);
+            let option = single.or_else(|| named(|it| it.repeated)).ok_or_else(|| UsageError::Unknown(name.clone()))?;
             let value = inline.or_else(|| arguments.next()).filter(|value| !value.is_empty());
             let value = value.ok_or_else(|| UsageError::Value(name.clone()))?;
             if single.is_some() && words.get(option).is_some() {
@@ -61,6 +78,12 @@ impl Words {
             words.values.push((option, value));
         }
         Ok(Some(words))
+    }
+
+    /// The first given option that none of these tables has.
+    pub fn other_than(&self, known: &[&Known]) -> Option<&'static str> {
+        let mut given = self.values.iter().map(|(name, _)| *name).chain(self.flags.iter().copied());
+        given.find(|option| !known.iter().any(|it| it.has(option)))
     }
 
     /// The one directory.

@@ -89,7 +89,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
     ),
     (
         "assent-verifier",
-        &["assent-calls", "assent-evidence", "assent-ledger", "assent-time"],
+        &["assent-calls", "assent-evidence", "assent-ledger", "assent-platform", "assent-time"],
         &["assent-kernel", "assent-timestamp"],
     ),
     (

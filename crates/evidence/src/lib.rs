@@ -17,6 +17,8 @@ pub mod report;
 mod scope;
 mod signatures;
 mod statement;
+#[doc(hidden)]
+pub mod stored;
 mod v1;
 
 use std::collections::BTreeMap;
@@ -25,7 +27,7 @@ pub use error::EvidenceError;
 pub use links::DecisionLinks;
 pub use loss::Loss;
 pub use names::VoterNames;
-pub use proven::{Proven, cosignature_claim, file_bytes_max, salts_file};
+pub use proven::{Proven, cosignature_claim, cosigned, file_bytes_max, keyring, salts_file};
 pub use record::{Record, kind};
 pub use scope::{Completeness, Selector, Subject};
 pub use signatures::{SignatureAudit, SignatureFault, SignatureSummary, TrustAnchor};

@@ -18,7 +18,11 @@ pub(crate) fn subjects_in(record: &Record) -> Vec<&str> {
 
 /// All subjects of each person who has several, by each of them.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Persons(BTreeMap<String, BTreeSet<String>>);
+pub(crate) struct Persons {
+    linked: BTreeMap<String, BTreeSet<String>>,
+}
+
+crate::stored! { Persons { linked } }
 
 impl Persons {
     /// Applies an entry of any type.
@@ -27,18 +31,18 @@ impl Persons {
             return self.link(&subjects_in(record));
         }
         let subject = record.text("subject");
-        for other in self.0.remove(subject).unwrap_or_default() {
-            self.0.entry(other).and_modify(|subjects| _ = subjects.remove(subject));
+        for other in self.linked.remove(subject).unwrap_or_default() {
+            self.linked.entry(other).and_modify(|subjects| _ = subjects.remove(subject));
         }
     }
 
     pub fn link(&mut self, subjects: &[&str]) {
         let all: BTreeSet<String> = subjects.iter().flat_map(|subject| self.of(subject)).map(str::to_owned).collect();
-        self.0.extend(all.iter().map(|subject| (subject.clone(), all.clone())));
+        self.linked.extend(all.iter().map(|subject| (subject.clone(), all.clone())));
     }
 
     /// A subject and those that are linked to it.
     pub fn of<'a>(&'a self, subject: &'a str) -> BTreeSet<&'a str> {
-        self.0.get(subject).into_iter().flatten().map(String::as_str).chain([subject]).collect()
+        self.linked.get(subject).into_iter().flatten().map(String::as_str).chain([subject]).collect()
     }
 }

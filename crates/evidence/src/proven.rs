@@ -108,8 +108,8 @@ fn untrusted(path: &str, reason: impl ToString) -> EvidenceError {
     EvidenceError::Untrusted { path: path.to_owned(), reason: reason.to_string() }
 }
 
-/// The ledger's keys, each signed by the root key.
-fn keyring(origin: &Origin, root_key: &PublicKey, lines: &[u8]) -> Result<Keyring, EvidenceError> {
+/// The ledger's keys from the lines of `keys.jsonl`, each signed by the root key.
+pub fn keyring(origin: &Origin, root_key: &PublicKey, lines: &[u8]) -> Result<Keyring, EvidenceError> {
     let mut keyring = Keyring::new(origin.clone(), *root_key);
     for line in lines.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
         let record = Record::parse(line).map_err(|e| untrusted(KEYS, e))?;
@@ -143,7 +143,8 @@ fn entries(files: &Files, keyring: &Keyring) -> Result<(Checkpoint, Vec<Record>)
     Ok((checkpoint.checkpoint().clone(), records))
 }
 
-fn cosigned(path: &str, note: &[u8], keyring: &Keyring) -> Result<VerifiedCheckpoint, EvidenceError> {
+/// Verifies that the log key and a quorum signed the checkpoint of the file `path`.
+pub fn cosigned(path: &str, note: &[u8], keyring: &Keyring) -> Result<VerifiedCheckpoint, EvidenceError> {
     let checkpoint = VerifiedCheckpoint::verify_with(note, keyring).map_err(|e| untrusted(path, e))?;
     let signed = quorum(keyring, &checkpoint, checkpoint.note().signatures()).map_err(|e| untrusted(path, e))?;
     let required = keyring.created().map_or(u32::MAX, |created| created.quorum);

@@ -71,7 +71,7 @@ impl Source {
     }
 
     /// The ledger's creation and all endorsements and retirements of keys, one per line.
-    pub(crate) async fn keys(&self) -> Result<Vec<u8>, ExportError> {
+    pub async fn keys(&self) -> Result<Vec<u8>, ExportError> {
         let mut found = Vec::new();
         for kind in kind::KEYS {
             found.extend(list(&self.entries("-").of_kind(kind), |_| true).await?);

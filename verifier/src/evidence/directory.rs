@@ -1,18 +1,16 @@
 //! Reads an evidence directory and checks its files against the signed list.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
-use std::{fs, io};
+use std::path::PathBuf;
+use std::{io, mem};
 
 use assent_evidence::{EvidenceError, Files, file_bytes_max};
 use assent_ledger::evidence::{CONTENTS, Contents, Listed};
 
 use super::failure::Failure;
+use crate::input::{Beside, Input, list, unreadable};
 use crate::layout::read_capped;
-use crate::side_files::{LINE_ENDINGS, is_side_file, line_ending_variants};
-
-/// Levels of wrapping directories, as unpacking a zip file creates, that are skipped.
-const WRAPPERS_MAX: usize = 3;
+use crate::side_files::{LINE_ENDINGS, line_ending_variants};
 
 /// The names in an evidence directory.
 pub struct Directory {
@@ -20,25 +18,16 @@ pub struct Directory {
     /// Relative paths, without side files.
     paths: BTreeSet<String>,
     pub side_files: Vec<String>,
+    pub beside: Beside,
 }
 
 impl Directory {
-    /// Lists a directory. If its only content is another directory, lists that one: no file is left outside the verdict.
-    pub fn open(path: &Path) -> io::Result<Directory> {
-        if path.is_file() {
-            let advice = "if it is a zip or tar archive, unpack it and verify the directory";
-            return Err(io::Error::other(format!("{} is a file, not a directory; {advice}", path.display())));
-        }
-        let mut directory = Directory { root: path.to_owned(), paths: BTreeSet::new(), side_files: Vec::new() };
-        for _ in 0..WRAPPERS_MAX {
-            let (entries, side_files) = list(&directory.root)?;
-            let [(name, kind)] = entries.as_slice() else { break };
-            if !kind.is_dir() {
-                break;
-            }
-            directory.root.push(name);
-            directory.side_files.extend(side_files);
-        }
+    /// Lists the directory that has the signed list.
+    pub fn open(input: &Input) -> io::Result<Directory> {
+        let root = input.find_one(&[CONTENTS])?.unwrap_or_else(|| input.directory().to_owned());
+        let mut beside = input.beside(&root)?;
+        let mut directory =
+            Directory { root, paths: BTreeSet::new(), side_files: mem::take(&mut beside.side_files), beside };
         directory.collect("")?;
         Ok(directory)
     }
@@ -63,12 +52,6 @@ impl Directory {
 
     /// The list of files, after checking its signature by the key that it names.
     pub fn contents(&self) -> Result<Contents, Failure> {
-        let inner = self.paths.iter().find_map(|path| path.strip_suffix(CONTENTS)?.strip_suffix('/'));
-        if let Some(inner) = inner.filter(|_| !self.paths.contains(CONTENTS)) {
-            let (outer, inner) = (self.root.display(), self.root.join(inner));
-            let text = format!("{outer} is not an evidence directory, but {} may be; verify that one", inner.display());
-            return Err(io::Error::other(text).into());
-        }
         let bytes = self.read(CONTENTS)?;
         Contents::verify(&bytes).map_err(|error| {
             let is_converted = line_ending_variants(&bytes).iter().any(|bytes| Contents::verify(bytes).is_ok());
@@ -116,24 +99,4 @@ impl Directory {
         let bytes = read_capped(&file, max).map_err(|error| unreadable(&file, &error))?;
         bytes.ok_or_else(|| EvidenceError::file(path, format_args!("the file is longer than {max} bytes")).into())
     }
-}
-
-/// A name in a directory and its type.
-type Item = (String, fs::FileType);
-
-/// A directory's entries, and separately the names of its side files.
-fn list(dir: &Path) -> io::Result<(Vec<Item>, Vec<String>)> {
-    let (mut entries, mut side_files) = (Vec::new(), Vec::new());
-    for entry in fs::read_dir(dir).map_err(|error| unreadable(dir, &error))? {
-        let entry = entry?;
-        match entry.file_name().to_string_lossy().into_owned() {
-            name if is_side_file(&name) => side_files.push(name),
-            name => entries.push((name, entry.file_type()?)),
-        }
-    }
-    Ok((entries, side_files))
-}
-
-fn unreadable(path: &Path, error: &io::Error) -> io::Error {
-    io::Error::new(error.kind(), format!("cannot read {}: {error}", path.display()))
 }

@@ -1,11 +1,11 @@
-//! Reasons to reject an evidence directory or a report, and their verdicts.
+//! Reasons to reject an export, an evidence directory or a report, and their verdicts.
 
 use std::io;
 
 use assent_evidence::{EvidenceError, PAGE};
 
-use crate::Verdict;
 use crate::terminal::printable;
+use crate::{Finding, Verdict};
 
 /// Why a directory is not accepted.
 #[derive(Debug, thiserror::Error)]
@@ -20,8 +20,12 @@ pub enum Failure {
     NotAttested(String),
     #[error("{0}")]
     ApproverKey(String),
-    #[error("{PAGE} has the older format, which cannot be checked (--require-page); request a new directory")]
+    #[error(
+        "{PAGE} has the older format, which cannot be checked; request a new directory, or check only the entries with `assent-verify evidence` and without --require-page"
+    )]
     PageUnchecked,
+    #[error("{}", .0.detail)]
+    Records(Finding),
 }
 
 impl Failure {
@@ -42,6 +46,7 @@ impl Failure {
                 Verdict::Untrusted
             }
             Failure::Evidence(_) => Verdict::Invalid,
+            Failure::Records(finding) => finding.kind.verdict(),
         })
     }
 }

@@ -1,13 +1,19 @@
-//! The checks and output lines that evidence directories and reports share.
+//! The checks and output lines that exports, evidence directories and reports share.
+
+use std::io;
+use std::path::Path;
 
 use assent_evidence::{Completeness, EvidenceError, Files, Loss, PAGE, Page, Proven, Selector, Statement, Subject};
-use assent_ledger::evidence::Contents;
+use assent_ledger::evidence::{Contents, KEYS};
+use assent_ledger::json::Value;
 use assent_ledger::witness;
 
+use super::comparison::{Comparison, Confirmation};
 use super::directory::Directory;
 use super::failure::Failure;
 use super::task::Task;
 use crate::attesters::{self, Defect};
+use crate::input::Beside;
 use crate::terminal::printable;
 use crate::{approvers, side_files};
 
@@ -17,6 +23,57 @@ pub type Lines = Vec<(&'static str, String)>;
 pub fn to_text(headline: &str, lines: &Lines) -> String {
     let lines = lines.iter().map(|(label, text)| format!("  {label:<12} {}\n", printable(text)));
     format!("{headline}\n{}", lines.collect::<String>())
+}
+
+/// A verdict without a defect.
+pub struct Summary {
+    /// Its first words.
+    verdict: String,
+    text: String,
+    pub lines: Lines,
+}
+
+impl Summary {
+    pub fn new(verdict: &str, text: String, lines: Lines) -> Summary {
+        Summary { verdict: verdict.to_owned(), text, lines }
+    }
+
+    /// Limits the verdict to its directory. A page tells its reader to rely only on `VALID:`, and one beside the directory is not verified.
+    pub fn beside(mut self, beside: &Beside) -> Result<Summary, Failure> {
+        let Some(notice) = beside.notice() else { return Ok(self) };
+        let has_name = |path: &&String| Path::new(path).file_name().is_some_and(|name| name.eq_ignore_ascii_case(PAGE));
+        if let Some(page) = beside.files.iter().find(has_name) {
+            let inner = &beside.inner;
+            let text = format!(
+                "the directory of {page} is not an evidence directory, so that page is unverified; verify {inner} by itself"
+            );
+            return Err(io::Error::other(text).into());
+        }
+        self.verdict = format!("{} IN {}/ ONLY", self.verdict, printable(&beside.inner).replace(':', "\\:"));
+        self.text.push_str("; other files beside it are unverified");
+        self.lines.push(("not checked", notice));
+        Ok(self)
+    }
+
+    pub fn headline(&self) -> String {
+        format!("{}: {}", self.verdict, self.text)
+    }
+}
+
+/// The start of every JSON result.
+pub fn envelope(format: &str, verdict: &str, code: u8, headline: &str) -> Value {
+    let texts = [("@v", format), ("verdict", verdict), ("headline", headline)];
+    Value::map(texts.map(|(key, text)| (key, Value::str(text)))).with("exit_code", u32::from(code))
+}
+
+/// The lines with a label, for JSON.
+pub fn labelled(lines: &Lines, label: &str) -> Value {
+    Value::list(lines.iter().filter(|(own, _)| *own == label).map(|(_, text)| text.as_str()))
+}
+
+pub fn json_line(value: &Value) -> String {
+    // The keys are narrow and the nesting is shallow, so writing cannot fail.
+    String::from_utf8(value.to_bytes().unwrap_or_default()).unwrap_or_default() + "\n"
 }
 
 pub fn compare_page(rendered: &str, given: &[u8]) -> Result<(), EvidenceError> {
@@ -52,7 +109,7 @@ pub fn selector(selector: &Selector) -> Lines {
 
 /// Compares the first keys with the reader's pins, and describes the signed votes.
 pub fn signatures(task: &Task, tenant: &str, page: &Page) -> Result<Lines, Failure> {
-    let pins = &task.attesters.approvers;
+    let pins = &task.options.attesters.approvers;
     for (name, pinned) in pins {
         if let Some((_, reason)) =
             approvers::unpinned(name, pinned, page.signatures.as_ref().filter(|_| name == tenant))
@@ -85,37 +142,44 @@ pub fn maker(statement: &Statement) -> (&'static str, String) {
     ("not checked", format!("the maker's statement: made {made} with {program}{reason}"))
 }
 
-/// Checks the attestations, and describes them, the checkpoint and the signer.
+/// Checks the attestations and the external records, and describes them, the checkpoint and the signer.
 pub fn closing(
     task: &Task,
-    directory: &Directory,
-    contents: &Contents,
-    files: &Files,
+    (directory, contents, files): (&Directory, &Contents, &Files),
     proven: &Proven,
     statement: Option<&Statement>,
-) -> Result<Lines, Failure> {
+    mut comparison: Comparison,
+) -> Result<Confirmation, Failure> {
+    comparison.entries(proven.records.iter().map(|record| record.leaf.as_slice()));
+    let keys = files.get(KEYS).map(Vec::as_slice).unwrap_or_default();
+    let keyring = assent_evidence::keyring(&contents.origin, &proven.root_key, keys)?;
+    let confirmation = comparison.finish(&keyring, !task.options.attesters.names().is_empty())?;
     let checkpoint = &proven.checkpoint;
     let mut lines =
         vec![("proven by", format!("the signed checkpoint of size {}, root {}", checkpoint.size, checkpoint.root))];
     lines.extend(attestations(task, files, proven, statement)?);
+    lines.extend(confirmation.lines);
     lines.push(match task.signer {
         Some(signer) => ("signed by", signer.to_string()),
         None => ("not checked", format!("who made the directory (--signer); it is signed by {}", contents.signer)),
     });
-    lines
-        .push(("not checked", "whether a ledger key was retired after the fact; that requires the archive".to_owned()));
+    if task.archive.is_none() || !confirmation.suffix.is_empty() {
+        let note = "whether a ledger key was retired after the fact; that requires the archive";
+        lines.push(("not checked", note.to_owned()));
+    }
     lines.extend(side_files::notice(&directory.side_files).map(|notice| ("notice", notice)));
-    Ok(lines)
+    Ok(Confirmation { lines, ..confirmation })
 }
 
 /// Every attestation must be about the entries' checkpoint at the time that the page states, and every named party must have made one.
 fn attestations(task: &Task, files: &Files, proven: &Proven, statement: Option<&Statement>) -> Result<Lines, Failure> {
-    let (mut lines, mut silent, mut unknown) = (Lines::new(), task.attesters.names(), 0);
+    let (mut lines, mut silent, mut unknown) = (Lines::new(), task.options.attesters.names(), 0);
     for name in &proven.attestations {
         let path = format!("{}/{name}", witness::FOLDER);
         let bytes = files.get(&path).ok_or_else(|| EvidenceError::Missing(path.clone()))?;
         let stated = statement.and_then(|statement| statement.attestations.get(name));
-        let read = attesters::claim(name.kind, bytes).and_then(|claim| Ok((claim, task.attesters.read(name, bytes)?)));
+        let read =
+            attesters::claim(name.kind, bytes).and_then(|claim| Ok((claim, task.options.attesters.read(name, bytes)?)));
         let ((about, time), signed) = match read {
             Ok(read) => read,
             Err(Defect::Damaged(reason)) => return Err(EvidenceError::file(&path, reason).into()),

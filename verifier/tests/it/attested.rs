@@ -12,7 +12,9 @@ use assent_ledger::note::{Note, NoteKey};
 use assent_ledger::witness::{AttestationKind, AttestationName, FOLDER};
 use assent_verifier::{Kind, Report, Verdict, verify};
 
+use crate::saved_state::Auditor;
 use crate::support::ledger_builder::*;
+use crate::support::report;
 use crate::support::world::*;
 
 const NAME: &str = "witness.example";
@@ -69,4 +71,16 @@ fn only_the_named_witness_speaks_for_or_against_an_archive() {
     assert_eq!(verified(&w).1[0], Kind::TailCut);
     witness(&w, TRUSTED, 0, |checkpoint| checkpoint.root = sha256(&[b"another"]));
     assert_eq!(verified(&w).0.verdict, Verdict::Diverged);
+}
+
+#[test]
+fn an_attestation_that_arrives_after_the_saved_state_is_compared() {
+    let (w, auditor) = (world(2), Auditor::new());
+    let key = NoteKey::new(NAME, Algorithm::CosignatureV1, SecretKey::from_seed(&[TRUSTED; 32]).public()).unwrap();
+    let verify = || auditor.verify(&w.dir, &["--witness", &key.to_string()]);
+    witness(&w, TRUSTED, 0, |_| {});
+    assert_eq!(verify().0, 0);
+    report::expect(verify(), 0, &["not reread", "1 attestations"]);
+    witness(&w, TRUSTED, 0, |checkpoint| checkpoint.root = sha256(&[b"another"]));
+    report::expect(verify(), 11, &["checkpoint-contradicts"]);
 }

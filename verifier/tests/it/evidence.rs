@@ -90,10 +90,3 @@ fn format_4_has_one_row_for_each_call_and_follows_it_into_other_runs() {
         assert!(texts.iter().all(|text| page.contains(text)), "{page}");
     }
 }
-
-#[test]
-fn an_archive_has_to_be_unpacked() {
-    let file = tempfile::NamedTempFile::new().unwrap();
-    let (verdict, text) = Sample::current("run").verify_at(file.path(), &[]);
-    assert!(verdict.is_none() && text.contains("unpack it"), "{text}");
-}

@@ -12,13 +12,16 @@ mod evidence;
 mod evidence_forgery;
 mod evidence_page;
 mod expiry;
+mod external_records;
 mod genesis;
 mod mutations;
 mod packed_attacks;
+mod packed_files;
 #[cfg(feature = "replay")]
 mod replay;
 mod report;
 mod report_forgery;
+mod saved_state;
 mod show;
 mod signed_approvals;
 #[cfg(feature = "timestamps")]

@@ -86,7 +86,21 @@ fn without_payloads_the_results_are_not_checked() {
 fn keys_and_the_archive_give_the_same_answer_as_payloads() {
     let asserted = Sample::report("asserted");
     let options = ["--payload-keys", &stored("payload-keys"), "--archive", &stored("archive")];
-    assert_eq!(asserted.verify_report(&options), asserted.verify_with_payloads());
+    let with_payloads = asserted.verify_report(&["--payloads", &stored("payloads"), "--archive", &stored("archive")]);
+    assert_eq!(asserted.verify_report(&options), with_payloads);
+    expect(with_payloads, 20, &["VALID: ", "outside      the archive up to size"]);
+}
+
+#[test]
+fn format_1_is_checked_as_issued_and_contradicted_by_todays_comparison() {
+    let mut sample = Sample::report("holding");
+    let (_, assertion) = sample.contents.about.last_mut().unwrap();
+    *assertion = format!("{} where has(args.to)", assertion.split_once(" where ").unwrap().0);
+    let absent = |line: &str| format!("{} 1 false 1\n", line.split_once(' ').unwrap().0);
+    let findings: String = sample.text(FINDINGS).lines().map(absent).collect();
+    sample.files.insert(FINDINGS.to_owned(), findings.into_bytes());
+    let parts = ["VALID AS ISSUED, BUT", "assertion 1 VIOLATED", "The page's result (holds) compared"];
+    expect(sample.render_report().sign(1).verify_with_payloads(), 20, &parts);
 }
 
 #[test]

@@ -8,9 +8,11 @@ use assent_ledger::signing::{ApproverKey, Authority, SignersChanged};
 use assent_verifier::{Kind, Report, Verdict, args, verify};
 use tempfile::TempDir;
 
+use crate::saved_state::Auditor;
 use crate::support::aged::PAST;
 use crate::support::evidence::Sample;
 use crate::support::ledger_builder::{Ledger, created, root_key};
+use crate::support::report::expect;
 
 fn sample(name: &str) -> Sample {
     Sample::load("evidence-3", name)
@@ -38,7 +40,17 @@ fn verify_sealed(records: &[Record], options: &[&str]) -> Report {
 
 /// The same after an earlier entry of the tenant, of this type, has expired.
 fn verify_after_expiry(expired: Option<&str>, records: &[Record], options: &[&str]) -> Report {
-    let (dir, tenant) = (TempDir::new().unwrap(), TenantId::new("bank").unwrap());
+    let dir = TempDir::new().unwrap();
+    seal(&dir, expired, records, None);
+    let key = root_key().public().to_string();
+    let words = [&[dir.path().to_str().unwrap(), "--root-key", &key], options].concat();
+    let Ok(args::Command::Verify { options, .. }) = args::parse(words.into_iter().map(str::to_owned)) else { panic!() };
+    verify(&options).unwrap()
+}
+
+/// Writes the archive. With an auditor, it seals as often as the distances allow, and the auditor verifies each new span.
+fn seal(dir: &TempDir, expired: Option<&str>, records: &[Record], auditor: Option<&Auditor>) {
+    let tenant = TenantId::new("bank").unwrap();
     let genesis = created(records[0].origin.parse().unwrap());
     let mut ledger = Ledger::begun_at(genesis.origin.clone(), genesis.to_value(), PAST);
     if let Some(kind) = expired {
@@ -48,6 +60,10 @@ fn verify_after_expiry(expired: Option<&str>, records: &[Record], options: &[&st
     }
     let shift = 100;
     for record in records {
+        if let Some(auditor) = auditor.filter(|_| ledger.head.size.0 + 2 <= record.seq + shift) {
+            ledger.seal(dir.path());
+            auditor.verify(dir, &[]);
+        }
         while ledger.head.size.0 < record.seq + shift {
             ledger.time -= 1_000;
             ledger.tenant_entry("other", None);
@@ -65,10 +81,6 @@ fn verify_after_expiry(expired: Option<&str>, records: &[Record], options: &[&st
         ledger.append(&tenant, &record.kind, body, &[]);
     }
     ledger.seal(dir.path());
-    let key = root_key().public().to_string();
-    let words = [&[dir.path().to_str().unwrap(), "--root-key", &key], options].concat();
-    let Ok(args::Command::Verify { options, .. }) = args::parse(words.into_iter().map(str::to_owned)) else { panic!() };
-    verify(&options).unwrap()
 }
 
 #[test]
@@ -168,7 +180,24 @@ fn a_quorum_cannot_forge_an_approval() {
         let report = verify_sealed(&records, &[]);
         let is_found = report.decisive().is_some_and(|it| it.kind == Kind::ApprovalForged && it.detail.contains(cause));
         assert!(is_found, "{cause}: {}", report.to_text());
+        expect(verify_continuously(&records), 10, &[cause]);
     }
+    expect(verify_continuously(&genuine), 0, &["were not reread", "bank: 4 signed votes"]);
+}
+
+/// Leaves space for a seal before each entry, unless it has to follow its predecessor directly.
+fn verify_continuously(records: &[Record]) -> (u8, String) {
+    let (dir, auditor, mut spread) = (TempDir::new().unwrap(), Auditor::new(), records.to_vec());
+    let follows = |record: &&Record| [kind::SIGNATURE, kind::SIGNERS_DEMAND].contains(&&*record.kind);
+    let moved = |seq: u64| seq + 2 * records.iter().filter(|it| it.seq <= seq && !follows(it)).count() as u64;
+    for record in &mut spread {
+        record.seq = moved(record.seq);
+        if let Some(seq) = record.body.get("decision").and_then(Value::as_decimal) {
+            record.body = record.body.clone().with("decision", Value::decimal(moved(seq)));
+        }
+    }
+    seal(&dir, None, &spread, Some(&auditor));
+    auditor.verify(&dir, &[])
 }
 
 #[test]

@@ -53,6 +53,14 @@ struct Approval {
     redeemed: Option<u64>,
 }
 
+crate::stored! {
+    Approvals { open, expiries, decisions, vote, voters }
+    CountedVote { seq, is_in_favour, needs_signature, terms }
+    Approval {
+        call, request_commitment, expires, required, bundle, is_demanded, is_denied, statements, in_favour, decisions, redeemed
+    }
+}
+
 fn call_of(record: &Record) -> [String; 3] {
     ["subject", "environment", "tool"].map(|field| record.text(field).to_owned())
 }

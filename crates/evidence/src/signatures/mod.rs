@@ -65,6 +65,12 @@ pub struct SignatureAudit {
     pub summary: SignatureSummary,
 }
 
+crate::stored! {
+    SignatureAudit { origin, root_key, tenant, is_whole, signers, approvals, activation, summary }
+    SignatureSummary { anchors, signed_votes, unsigned_votes }
+    TrustAnchor { seq, fingerprint, subject, is_recovery }
+}
+
 impl SignatureAudit {
     /// An audit that sees all entries from the first for which [`SignatureAudit::begins_with`] holds.
     pub fn new(origin: Origin, root_key: PublicKey, tenant: TenantId) -> SignatureAudit {

@@ -13,6 +13,8 @@ pub(super) struct Voters {
     void_before: BTreeMap<String, u64>,
 }
 
+crate::stored! { Voters { persons, void_before } }
+
 impl Voters {
     /// Applies an entry of any type.
     pub fn add(&mut self, record: &Record) {

@@ -4,7 +4,7 @@ use assent_ledger::checkpoint::Checkpoint;
 use assent_ledger::witness::{self, AttestationKind};
 
 use super::html::{Facts, block, escape, time};
-use crate::statement::Statement;
+use crate::statement::{PageFormat, Statement};
 
 const TERMS: &str = "<h2>How to read this page</h2>
 <dl>
@@ -23,7 +23,8 @@ and otherwise unchanged.</dd>
 ";
 
 pub fn html(statement: &Statement, checkpoint: &Checkpoint) -> String {
-    [preparer(statement), attestations(statement, checkpoint), verification(checkpoint), TERMS.to_owned()].concat()
+    [preparer(statement), attestations(statement, checkpoint), verification(statement, checkpoint), TERMS.to_owned()]
+        .concat()
 }
 
 fn preparer(statement: &Statement) -> String {
@@ -62,7 +63,8 @@ pub fn attestations(statement: &Statement, checkpoint: &Checkpoint) -> String {
     out
 }
 
-fn verification(checkpoint: &Checkpoint) -> String {
+fn verification(statement: &Statement, checkpoint: &Checkpoint) -> String {
+    let option = if statement.format == PageFormat::EvidenceV4 { " --require-page" } else { "" };
     format!(
         "<h2 id=\"verify\">How to verify this page</h2>\n<p>You need the electronic directory that contains this page, and the \
          ledger&#39;s public root key. Obtain the key from the ledger&#39;s operator, not from the preparer. Then run:</p>\n{}\
@@ -70,7 +72,7 @@ fn verification(checkpoint: &Checkpoint) -> String {
          Rely on the page only if the answer begins with <kbd>VALID:</kbd>, including the colon. To check who prepared the directory, add \
          <kbd>--signer KEY</kbd> with that person&#39;s public key. A printout cannot be verified; compare it with the verified page.</p>\n\
          <p>The entries are proven against the ledger&#39;s signed checkpoint of {} entries, which has this fingerprint:</p>\n{}",
-        block("assent-verify evidence DIRECTORY --root-key KEY"),
+        block(&format!("assent-verify evidence DIRECTORY --root-key KEY{option}")),
         checkpoint.size,
         block(&checkpoint.root.to_string()),
     )

@@ -5,13 +5,20 @@ use assent_evidence::{Completeness, Loss, Selector};
 use assent_ledger::json::Value;
 
 use crate::Verdict;
-use crate::evidence::lines::{Lines, completeness, to_text};
+use crate::args::Format;
+use crate::evidence::failure::Failure;
+use crate::evidence::lines::{Lines, Summary, completeness, envelope, json_line, labelled, to_text};
+use crate::input::Beside;
 use crate::terminal::printable;
+
+const JSON_FORMAT: &str = "assent/report-verification/1";
 
 const EXIT_VIOLATED: u8 = 20;
 const EXIT_UNDECIDABLE: u8 = 21;
 const EXIT_NOT_CHECKED: u8 = 22;
 
+const OUTDATED: &str =
+    "compared text by code point, and read `args` as a key. This result compares as a policy does, and differs.";
 const NO_PAYLOADS: &str = "  Supply the arguments with --payloads FILE, from `assent report --save-payloads` or `assent export --payloads`.\n";
 const MORE_PAYLOADS: &str = "  Your file lacks these arguments. Unless they were erased, use --payloads with the file from `assent export --payloads`.\n";
 
@@ -32,15 +39,18 @@ pub struct Verified {
     pub has_payloads: bool,
     pub losses: Vec<Loss>,
     pub lines: Lines,
+    /// The end of the verdict's line.
+    pub suffix: String,
+    pub beside: Beside,
+    /// For each of the page's assertions, whether its format read the arguments differently than a policy does.
+    pub outdated: Vec<bool>,
 }
 
 impl Answer {
-    pub(super) fn rejected(verdict: Verdict, reason: &str, json: bool) -> Answer {
+    pub(super) fn rejected(verdict: Verdict, reason: &str, format: Format) -> Answer {
         let (code, headline) = (verdict.exit_code(), format!("{verdict}: {reason}"));
-        Answer {
-            code,
-            text: if json { json_line(&envelope(verdict.name(), code, &headline)) } else { headline + "\n" },
-        }
+        let json = envelope(JSON_FORMAT, verdict.name(), code, &headline);
+        Answer { code, text: if format == Format::Json { json_line(&json) } else { headline + "\n" } }
     }
 }
 
@@ -74,7 +84,7 @@ impl Verified {
         }
     }
 
-    fn headline(&self) -> String {
+    fn summary(&self) -> Summary {
         let Report { entries, results, findings, unconfirmed, .. } = &self.report;
         let mut extent = completeness(self.report.completeness, &self.losses);
         if self.report.predates_tenant {
@@ -91,25 +101,36 @@ impl Verified {
         let counts: Vec<String> =
             counts.map(|(count, label)| format!("{count} of {} {label}", results.len())).collect();
         let answers = if counts.is_empty() { String::new() } else { format!("; assertions: {}", counts.join(", ")) };
+        let (suffix, lines) = (&self.suffix, self.lines.clone());
         if self.is_page_checked() {
-            return format!("VALID: the report on {subject}{answers}");
+            let verdict = if self.outdated.contains(&true) {
+                "VALID AS ISSUED, BUT THE PAGE'S ASSERTIONS ARE OUTDATED"
+            } else {
+                "VALID"
+            };
+            return Summary::new(verdict, format!("the report on {subject}{answers}{suffix}"), lines);
         }
         let cause = if self.has_payloads {
             format!("for {unconfirmed} of {findings} findings, only the preparer or only you had the arguments")
         } else {
             "they require the calls' arguments (--payloads or --payload-keys)".to_owned()
         };
-        format!(
-            "FIGURES VALID, ASSERTIONS NOT CHECKED: {subject}{answers}; the page's assertion results were not checked: {cause}"
-        )
+        let text = format!("{subject}{answers}; the page's assertion results were not checked: {cause}{suffix}");
+        Summary::new("FIGURES VALID, ASSERTIONS NOT CHECKED", text, lines)
     }
 
-    pub fn answer(&self, json: bool) -> Answer {
-        Answer { code: self.code(), text: if json { json_line(&self.to_json()) } else { self.to_text() } }
+    pub(super) fn answer(&self, format: Format) -> Result<Answer, Failure> {
+        let summary = self.summary().beside(&self.beside)?;
+        let text = match format {
+            Format::Json => json_line(&self.to_json(&summary)),
+            Format::Quiet => summary.headline() + "\n",
+            Format::Text => self.to_text(&summary),
+        };
+        Ok(Answer { code: self.code(), text })
     }
 
-    fn to_text(&self) -> String {
-        let mut text = to_text(&self.headline(), &self.lines);
+    fn to_text(&self, summary: &Summary) -> String {
+        let mut text = to_text(&summary.headline(), &summary.lines);
         for (index, result) in self.report.results.iter().enumerate() {
             let (number, stated) = (index + 1, self.report.stated.get(index));
             let mut lines = result.to_text_across(number, &self.losses);
@@ -123,6 +144,9 @@ impl Verified {
                 lines.push_str(if self.has_payloads { MORE_PAYLOADS } else { NO_PAYLOADS });
             }
             match stated.map(AssertionResult::status) {
+                Some(stated) if self.outdated.get(index) == Some(&true) => {
+                    lines.push_str(&format!("  The page's result ({}) {OUTDATED}\n", stated.name()));
+                }
                 Some(stated) if stated == result.status() && !self.is_unchecked(index, result) => {}
                 Some(stated) => lines.push_str(&format!("  The page's unconfirmed result is: {}.\n", stated.name())),
                 None => lines.push_str("  This assertion is yours; it is not on the page.\n"),
@@ -132,7 +156,7 @@ impl Verified {
         text
     }
 
-    fn to_json(&self) -> Value {
+    fn to_json(&self, summary: &Summary) -> Value {
         let assertion = |(index, result): (usize, &AssertionResult)| {
             let value = result.to_json();
             let value = if self.is_unchecked(index, result) { value.with("result", "not_checked") } else { value };
@@ -142,15 +166,15 @@ impl Verified {
                 .into_iter()
                 .fold(value, |value, stated| value.with("page_result", stated.status().name()))
         };
-        let unchecked = self.lines.iter().filter(|(label, _)| *label == "not checked").map(|(_, text)| text.as_str());
         let verdict = if self.is_page_checked() { Verdict::Valid.name() } else { "ASSERTIONS_NOT_CHECKED" };
-        let value = envelope(verdict, self.code(), &self.headline())
+        let value = envelope(JSON_FORMAT, verdict, self.code(), &summary.headline())
             .with("origin", self.origin.as_str())
             .with("tenant", self.selector.tenant.as_str())
             .with("entries", Value::decimal(self.report.entries))
             .with("calls", Value::decimal(self.report.calls))
             .with("complete", Value::Bool(self.report.completeness == Completeness::Complete))
-            .with("not_checked", Value::list(unchecked))
+            .with("outside", labelled(&summary.lines, "outside"))
+            .with("not_checked", labelled(&summary.lines, "not checked"))
             .with("assertions", Value::list(self.report.results.iter().enumerate().map(assertion)));
         let losses = Value::list(self.losses.iter().map(|loss| Value::str(loss.to_string())));
         let value = if self.losses.is_empty() { value } else { value.with("losses", losses) };
@@ -160,18 +184,4 @@ impl Verified {
             .filter_map(|(key, time)| Some((key, time?)))
             .fold(value, |value, (key, time)| value.with(key, time.to_string()))
     }
-}
-
-fn envelope(verdict: &str, code: u8, headline: &str) -> Value {
-    Value::map([
-        ("@v", Value::str("assent/report-verification/1")),
-        ("verdict", Value::str(verdict)),
-        ("exit_code", Value::Int(code.into())),
-        ("headline", Value::str(headline)),
-    ])
-}
-
-fn json_line(value: &Value) -> String {
-    // The keys are narrow and the nesting is shallow, so writing cannot fail.
-    String::from_utf8(value.to_bytes().unwrap_or_default()).unwrap_or_default() + "\n"
 }

@@ -8,45 +8,65 @@ use std::collections::BTreeMap;
 use std::io;
 
 use assent_evidence::report::limits::OTHER_FILES_MAX;
-use assent_evidence::report::{ReportStatement, Reporter, chain_path, findings_path};
+use assent_evidence::report::{AssertionResult, ReportStatement, Reporter, chain_path, findings_path};
 use assent_evidence::{EvidenceError, Files, Loss, PAGE, Proven, Record};
+use assent_ledger::entry::EntryView;
 use assent_ledger::evidence::{Contents, Listed};
 
 pub use self::answer::Answer;
 use self::answer::Verified;
+pub(crate) use self::args::KNOWN;
+use self::args::PayloadFile;
 pub use self::args::{HELP, Task, parse};
 use self::payloads::Payloads;
+use super::comparison::Comparison;
 use super::directory::Directory;
 use super::failure::Failure;
 use super::{lines, losses};
+use crate::Options;
+use crate::input::Input;
+use crate::terminal::Meter;
 
 /// Verifies the report. An error means that there is no verdict.
 pub fn run(task: &Task) -> io::Result<Answer> {
-    match check(task) {
-        Ok(verified) => Ok(verified.answer(task.json)),
-        Err(failure) => failure.judge().map(|(verdict, reason)| Answer::rejected(verdict, &reason, task.json)),
+    run_on(task, &Input::open(task.directory.path())?)
+}
+
+pub(crate) fn run_on(task: &Task, input: &Input) -> io::Result<Answer> {
+    let format = task.directory.format;
+    match check(task, input).and_then(|verified| verified.answer(format)) {
+        Ok(answer) => Ok(answer),
+        Err(failure) => failure.judge().map(|(verdict, reason)| Answer::rejected(verdict, &reason, format)),
     }
 }
 
-fn check(task: &Task) -> Result<Verified, Failure> {
-    let (directory, contents) = task.directory.open()?;
+fn check(task: &Task, input: &Input) -> Result<Verified, Failure> {
+    let (directory, contents) = task.directory.open(input)?;
     let other = || io::Error::other("the directory is not a report; try `assent-verify evidence`");
     let statement = ReportStatement::parse(&contents.about)?.ok_or_else(other)?;
     directory.check_listing(&contents)?;
     let (chain, mut files) = split(&directory, &contents)?;
     let declared = Loss::take_declared(statement.common.format, &mut files)?;
-    let root_key = &task.directory.root_key;
+    let root_key = &task.directory.options.root_key;
     let proven = Proven::verify_report(&contents.origin, root_key, &files)?;
     let page = files.get(PAGE).ok_or_else(|| EvidenceError::Missing(PAGE.to_owned()))?;
 
-    let mut payloads =
-        task.payloads.as_ref().map(|files| Payloads::open(files, &contents.origin, root_key)).transpose()?;
+    let mut comparison = Comparison::new(&task.directory, &proven.checkpoint)?;
+    let Options { known_checkpoints, receipts, as_of, .. } = &task.directory.options;
+    comparison.is_archive_optional = matches!(task.payloads, Some(PayloadFile::Keys(_)))
+        && (known_checkpoints.is_empty() && receipts.is_empty() && as_of.is_none());
+    let open = |file| Payloads::open(file, comparison.archive.as_ref(), root_key);
+    let mut payloads = task.payloads.as_ref().map(open).transpose()?;
+    let mut meter = Meter::new(proven.checkpoint.size.0);
     let mut reporter = Reporter::new(&statement, &task.assertions);
     let mut noted: Vec<Record> = Vec::new();
     for (index, (entries, findings)) in chain.into_iter().enumerate() {
         let leaves = directory.file(entries)?;
         reporter.read(&entries.path, &leaves)?;
         losses::note(&mut noted, &leaves);
+        let lines = || leaves.split(|byte| *byte == b'\n');
+        comparison.entries(lines());
+        lines().take(1).filter_map(|leaf| EntryView::parse(leaf).ok()).for_each(|entry| meter.show(entry.seq.0));
         drop(leaves);
         while let Some((payloads, wanted)) = payloads.as_mut().zip(reporter.wanted()) {
             reporter.supply(&payloads.find(&wanted)?);
@@ -57,6 +77,9 @@ fn check(task: &Task) -> Result<Verified, Failure> {
     let mut report = reporter.finish_across(&proven, &statement, &declared)?;
     lines::compare_page(&report.html, page)?;
 
+    let differs = |(stated, own): (&AssertionResult, &AssertionResult)| stated.to_json() != own.to_json();
+    let is_compared = payloads.is_some() && report.unconfirmed == 0;
+    let outdated = report.stated.iter().zip(&report.results).map(|pair| is_compared && differs(pair)).collect();
     let statement = statement.common;
     let mut lines = lines::selector(&statement.selector);
     let (losses, loss_lines) = losses::check(&task.directory, &proven, Some(&statement), &noted, &declared)?;
@@ -66,9 +89,12 @@ fn check(task: &Task) -> Result<Verified, Failure> {
     }
     lines.extend(loss_lines);
     lines.push(lines::maker(&statement));
-    lines.extend(lines::closing(&task.directory, &directory, &contents, &files, &proven, Some(&statement))?);
+    let closing =
+        lines::closing(&task.directory, (&directory, &contents, &files), &proven, Some(&statement), comparison)?;
+    lines.extend(closing.lines);
+    let (suffix, beside) = (closing.suffix, directory.beside);
     let (origin, has_payloads) = (contents.origin.to_string(), payloads.is_some());
-    Ok(Verified { report, origin, selector: statement.selector, has_payloads, losses, lines })
+    Ok(Verified { report, origin, selector: statement.selector, has_payloads, losses, lines, suffix, beside, outdated })
 }
 
 /// A chain file and its findings.

@@ -9,14 +9,14 @@ use std::path::{Path, PathBuf};
 use assent_evidence::report::{Arguments, WantedPayload};
 use assent_ledger::archive::{PayloadReader, SpanFolder, SpanObject};
 use assent_ledger::hash::{Hash, hex32};
-use assent_ledger::ids::Origin;
 use assent_ledger::keys::PublicKey;
 use assent_ledger::limits::PAYLOAD_BYTES_MAX;
 use assent_ledger::payload::decrypt;
 
-use super::args::PayloadFiles;
+use super::args::PayloadFile;
 use crate::layout::{self, LedgerDir};
 use crate::payloads::{Keys, parse_opened};
+use crate::reference::Reference;
 
 /// Maximum length of a line: a payload, its commitment and its salt in hexadecimal.
 const LINE_BYTES_MAX: u64 = 2 * PAYLOAD_BYTES_MAX as u64 + 256;
@@ -84,14 +84,15 @@ pub struct Payloads {
 }
 
 impl Payloads {
-    pub fn open(files: &PayloadFiles, origin: &Origin, root_key: &PublicKey) -> io::Result<Payloads> {
-        let (keys, archive) = match files {
-            PayloadFiles::Decrypted(path) => return Ok(Payloads { lines: Lines::open(path)?, archive: None }),
-            PayloadFiles::Encrypted { keys, archive } => (keys, archive),
+    pub fn open(file: &PayloadFile, archive: Option<&Reference>, root_key: &PublicKey) -> io::Result<Payloads> {
+        let (keys, archive) = match (file, archive) {
+            (PayloadFile::Keys(keys), Some(archive)) => (keys, archive),
+            (PayloadFile::Decrypted(path) | PayloadFile::Keys(path), _) => {
+                return Ok(Payloads { lines: Lines::open(path)?, archive: None });
+            }
         };
-        let ledger = layout::find_ledger(archive, Some(origin), root_key).map_err(io::Error::other)?;
-        let ledger =
-            ledger.ok_or_else(|| unusable(archive, format_args!("the directory contains no archive of {origin}")))?;
+        let ledger = layout::find_ledger(archive.input.directory(), archive.origin.as_ref(), root_key);
+        let ledger = ledger.map_err(io::Error::other)?.ok_or_else(|| io::Error::other("--archive has no span"))?;
         let (spans, _) = layout::list_spans(&ledger).map_err(io::Error::other)?;
         Ok(Payloads { lines: Lines::open(keys)?, archive: Some((ledger, spans)) })
     }

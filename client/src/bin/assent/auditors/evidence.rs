@@ -112,7 +112,7 @@ fn summary(out: &Path, page: &Page, payloads: usize, has_loss: bool) -> String {
     let (Page { entries, withheld, erased, .. }, directory) = (page, out.display());
     format!(
         "{entries} entries and {payloads} payloads in {directory} ({withheld} withheld, {erased} erased)\n{completeness}\n\
-         open {}; verify with: assent-verify evidence {directory} --root-key FILE",
+         open {}; verify with: assent-verify evidence {directory} --root-key FILE --require-page",
         out.join(PAGE).display()
     )
 }

@@ -1,7 +1,8 @@
 //! `assent export`: copies the ledger into a directory and verifies the copy against a cosigned checkpoint.
 //!
 //! `entries.jsonl` has one line per entry: the leaf's bytes, or nothing if the credential cannot read that tenant. `leaves` has all leaf
-//! hashes, 32 bytes each, and `checkpoint` is the signed note. An interrupted export resumes: an entry counts once its hash is in `leaves`.
+//! hashes, 32 bytes each, `checkpoint` is the signed note, and `keys.jsonl` has the keys that verify it. An interrupted export resumes: an
+//! entry counts once its hash is in `leaves`.
 //!
 //! `--payloads` writes `payloads`, with hexadecimal lines of `<commitment> <salt> <bytes>` for `assent-verify replay`. `--payload-keys`
 //! writes `payload-keys`, with lines of `<commitment> <data key>` for `assent-verify --payload-keys`. Both are rewritten each time, because
@@ -19,7 +20,9 @@ mod start;
 
 use std::path::PathBuf;
 
+use assent_export::Source;
 use assent_ledger::checkpoint::Checkpoint;
+use assent_ledger::evidence::KEYS;
 use assent_ledger::hash::leaf_hash;
 use assent_ledger::ids::Origin;
 use assent_ledger::ids::Time;
@@ -112,8 +115,12 @@ async fn copy_ledger(context: &Context, args: ExportArgs) -> Result<(), CliError
     let has_expired = download(&ledger, &mut copy, checkpoint.size.0).await?;
     copy.tally().check_gaps()?;
     check_root(copy.tally(), checkpoint)?;
-    let path = args.out.join("checkpoint");
-    files::replace(&path, &note, files::ORDINARY).map_err(|e| failed(&path, &e))?;
+    let source =
+        Source { client: client.clone(), payload_reader: client.clone(), timeout: context.deadline().remaining() };
+    for (name, bytes) in [(KEYS, &source.keys().await?[..]), ("checkpoint", &note)] {
+        let path = args.out.join(name);
+        files::replace(&path, bytes, files::ORDINARY).map_err(|e| failed(&path, &e))?;
+    }
     let opened = match args.payloads || args.payload_keys {
         true => Some(payloads::export(context, &client, &args, start).await?),
         false => None,
