@@ -148,6 +148,26 @@ class Rehearsal(unittest.TestCase):
         self.assertFalse(peers["podSelector"]["matchLabels"].items() <= labels)
 
 
+class Audit(unittest.TestCase):
+    def test_it_verifies_with_the_attesters_and_without_the_nodes_keys(self) -> None:
+        audit = {"schedule": "*/30 * * * *", "claim": "copy", "options": ["--as-of=1h"]}
+        for values in (ALL, {**BUCKET, **EXTRAS}):
+            manifests = render({**values, "audit": audit})
+            job = one(manifests, "CronJob", "fleet-audit")
+            kubernetes_validate.validate(job, "1.30", strict=True)
+            spec = job["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+            [container] = spec["containers"]
+            self.assertIn(f"--storage={values['anchor'].get('url', 'file:///anchors')}", container["args"])
+            witnesses = [f"--witness={witness['key']}" for witness in values["anchor"].get("witnesses", [])]
+            self.assertLessEqual({*witnesses, "--as-of=1h"}, {*container["args"][container["args"].index("--") :]})
+            self.assertEqual([volume for volume in spec["volumes"] if "secret" in volume], [])
+            writable = {mount["name"] for mount in container["volumeMounts"] if not mount.get("readOnly")}
+            self.assertEqual(writable - {"kms"}, {"data"})
+        self.assertEqual(one(manifests, "NetworkPolicy", "fleet-audit")["spec"]["egress"][1:], egress(BUCKET))
+        with self.assertRaisesRegex(HelmError, "audit.claim"):
+            render({**NEEDED, "audit": {"schedule": "@daily"}})
+
+
 class Nodes(unittest.TestCase):
     def test_stopped_nodes_keep_their_certificate(self) -> None:
         stopped = render(merged(NEEDED, {"replicas": 0}))

@@ -3,6 +3,7 @@
 use std::fs;
 
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call};
+use assent_ledger::archive::ledger_prefix;
 use assent_ledger::hash::sha256;
 use assent_sdk::{Deadline, v1};
 use assent_testkit::commands::{Output, Program};
@@ -106,6 +107,23 @@ async fn times_select_the_same_entries_in_every_spelling() {
         assert!(other.code == Some(1) && other.err.contains("other.example/ledger"), "{other:?}");
     }
     another_ledger_is_refused(real).await;
+    a_fetched_copy_is_verified_and_never_overwritten(real).await;
+}
+
+async fn a_fetched_copy_is_verified_and_never_overwritten(real: &RealCluster) {
+    let fetch = format!("anchor fetch copy --storage file://{}/worm --verify audit.state", real.dir().display());
+    for is_resumed in [false, true] {
+        let ran = assent(real, &fetch).await;
+        assert!(ran.code == Some(0) && ran.out.contains("were not reread") == is_resumed, "{ran:?}");
+    }
+    let stale = assent(real, &format!("{fetch} -- --as-of 2999-01-01")).await;
+    assert!(stale.code == Some(12) && stale.out.starts_with("INCOMPLETE tail-cut"), "{stale:?}");
+    let spans = real.dir().join("copy").join(ledger_prefix(real.cluster.origin())).join("spans.2");
+    let kept = std::fs::read_dir(spans).unwrap().next().unwrap().unwrap().path().join("leaves");
+    std::fs::write(&kept, "another history").unwrap();
+    let refused = assent(real, &fetch).await;
+    assert!(refused.code == Some(1) && refused.err.contains("the copy was kept"), "{refused:?}");
+    assert_eq!(std::fs::read(kept).unwrap(), b"another history");
 }
 
 async fn another_ledger_is_refused(real: &RealCluster) {

@@ -116,6 +116,17 @@ rehearsal:
   # A rehearsal that takes longer fails.
   deadlineSeconds: 21600
 
+# Copies and verifies the archive's new spans periodically. A job fails on damage, a fork or a stale archive.
+audit:
+  # A cron schedule, such as "*/30 * * * *". Default: no verification.
+  schedule: ""
+  # An existing claim for the copy and the saved state. It needs the size of the archive.
+  claim: ""
+  # More options of assent-verify, such as [--approver-key=acme=FINGERPRINT].
+  options: []
+  # A job that takes longer fails.
+  deadlineSeconds: 21600
+
 # Additional node configuration, by TOML table, such as {limits: {connections_max: 8192}, raft: {election_ms_min: 1000}}.
 # {erasure: {within_minutes: 60}} is the deadline for purging erased data from all files and the backup.
 settings: {}

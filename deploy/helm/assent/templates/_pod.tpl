@@ -1,4 +1,4 @@
-{{/* Settings shared by the node, restore and rehearsal pods. */}}
+{{/* Settings shared by the node, restore, rehearsal and audit pods. */}}
 
 {{- define "assent.pod" -}}
 {{- with .Values.serviceAccount }}

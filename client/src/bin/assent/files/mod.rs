@@ -15,6 +15,19 @@ use zeroize::Zeroizing;
 
 use crate::terminal::output::{CliError, cannot};
 
+/// Another of Assent's programs: the one in the same directory as this one, or else on the PATH.
+pub fn find_program(name: &str) -> Result<PathBuf, CliError> {
+    let own = std::env::current_exe().and_then(|own| own.canonicalize()).map(|own| own.with_file_name(name));
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let on_path =
+        std::env::split_paths(&path).filter(|directory| directory.is_absolute()).map(|directory| directory.join(name));
+    own.into_iter().chain(on_path).find(|program| program.is_file()).ok_or_else(|| {
+        CliError::Failed(format!(
+            "{name} is neither in the same directory as assent nor on the PATH; install it from the same package, or build it with `make programs`"
+        ))
+    })
+}
+
 /// Writes a new file that only its owner may read, and syncs it. An existing file is an error.
 pub fn write_secret(path: &Path, bytes: &[u8]) -> Result<(), CliError> {
     created(path, files::create(path, bytes, files::PRIVATE))

@@ -43,7 +43,8 @@ pub struct ConsoleArgs {
 
 /// Replaces this process with the console; returns only on failure.
 pub async fn run(context: &Context, args: ConsoleArgs) -> Result<(), CliError> {
-    let program = find_program()?;
+    // First, so that no node is started and no credential is issued in vain.
+    let program = files::find_program(PROGRAM)?;
     if context.is_local() {
         LocalNode::of_user()?.client().await?;
     }
@@ -79,20 +80,6 @@ pub async fn run(context: &Context, args: ConsoleArgs) -> Result<(), CliError> {
     }
     let error = command.args(args.flags).exec();
     Err(CliError::Failed(format!("cannot start {}: {error}", program.display())))
-}
-
-/// Looked for first, so that no node is started and no credential is issued in vain.
-fn find_program() -> Result<PathBuf, CliError> {
-    let own = std::env::current_exe().and_then(|own| own.canonicalize()).map(|own| own.with_file_name(PROGRAM));
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let on_path = std::env::split_paths(&path)
-        .filter(|directory| directory.is_absolute())
-        .map(|directory| directory.join(PROGRAM));
-    own.into_iter().chain(on_path).find(|program| program.is_file()).ok_or_else(|| {
-        CliError::Failed(format!(
-            "{PROGRAM} is neither in the same directory as assent nor on the PATH; install it from the same package, or build it with `make programs`"
-        ))
-    })
 }
 
 /// One directory for each credential, so that a second start finds the console that signs in as the same person.

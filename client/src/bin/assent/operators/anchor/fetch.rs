@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::Write as _;
+use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use assent_ledger::archive::ledger_prefix;
-use assent_ledger::ids::Origin;
+use assent_ledger::ids::{Origin, Time};
 use assent_ledger::witness::AttestationName;
 use assent_platform::files::{self, AtomicFile};
 use assent_storage::{Location, Storage, StoredObject};
@@ -16,12 +18,15 @@ use serde_json::json;
 
 use super::{AT_ONCE, links, span_of};
 use crate::connection::context::Context;
-use crate::terminal::output::{CliError, cannot, warn};
+use crate::terminal::output::{CliError, cannot, counted, warn};
 
 /// Bytes of one request.
 const READ_BYTES: usize = 16 << 20;
 /// Covered objects that are named. A lifecycle rule puts a delete marker on every old object.
 const WARNINGS_MAX: u64 = 20;
+/// The time that a seal may take to reach the storage before the archive counts as stale.
+const UPLOAD_DELAY_MICROS_MAX: u64 = 15 * 60 * 1_000_000;
+const VERIFIER: &str = "assent-verify";
 
 /// What, and where to.
 #[derive(Debug, Args)]
@@ -32,9 +37,15 @@ pub struct FetchArgs {
     /// Only this tenant's part, through presigned URLs; needs no storage credentials
     #[arg(long, conflicts_with = "storage")]
     tenant: Option<String>,
+    /// Then run assent-verify from this saved state, and exit with its code; it also fails if a seal is 15 minutes overdue
+    #[arg(long, value_name = "STATE")]
+    verify: Option<PathBuf>,
     /// Output directory
     #[arg(value_name = "DIR")]
     out: PathBuf,
+    /// With --verify: more options of assent-verify, such as --witness or another --as-of
+    #[arg(last = true, requires = "verify", value_name = "OPTIONS")]
+    options: Vec<String>,
 }
 
 /// What was fetched.
@@ -48,6 +59,8 @@ pub struct Fetched {
     pub bytes: u64,
     /// Objects with a later version or a delete marker.
     pub covered: u64,
+    /// Objects that the folder has with another length. They are kept.
+    pub conflicts: Vec<String>,
     /// The opaque id of the one tenant.
     pub tenant_id: Option<String>,
 }
@@ -56,12 +69,20 @@ pub async fn run(context: &Context, args: FetchArgs) -> Result<(), CliError> {
     let origin =
         context.origin_flag().map(Origin::new).transpose().map_err(|e| CliError::Usage(format!("--origin: {e}")))?;
     let ledger = origin.as_ref().map(ledger_prefix).unwrap_or_default();
-    let Fetched { size, objects, bytes, covered, tenant_id } = match args.tenant {
+    let verifier = args.verify.as_ref().map(|state| verifier(context, state, &args)).transpose()?;
+    let Fetched { size, objects, bytes, covered, conflicts, tenant_id } = match args.tenant {
         Some(tenant) => links::fetch(context, tenant, &args.out).await?,
         None => everything(&super::open(context, args.storage).await?, &ledger, &args.out).await?,
     };
     if covered > WARNINGS_MAX {
         warn(&format!("{} more objects were overwritten or deleted", covered - WARNINGS_MAX));
+    }
+    if let Some(first) = conflicts.first() {
+        let (count, out) = (counted(conflicts.len() as u64, "object"), args.out.display());
+        return Err(CliError::Failed(format!(
+            "{out} and the storage differ in {count}, such as {first}; the copy was kept. It is damaged, or the storage has another \
+             history: fetch into a new directory, and compare them with `assent-verify NEW --archive {out}`"
+        )));
     }
     if size == 0 {
         let of = origin.map(|origin| format!(" of {origin}")).unwrap_or_default();
@@ -70,11 +91,31 @@ pub async fn run(context: &Context, args: FetchArgs) -> Result<(), CliError> {
     let value = json!({
         "folder": args.out, "size": size.to_string(), "objects": objects, "bytes": bytes, "covered": covered, "tenant_id": tenant_id,
     });
+    if let Some(mut verifier) = verifier {
+        warn(&format!("fetched {} with {bytes} bytes, up to size {size}", counted(objects, "new object")));
+        let error = verifier.args(tenant_id.iter().flat_map(|id| ["--tenant", id])).exec();
+        return Err(CliError::Failed(format!("cannot run {VERIFIER}: {error}")));
+    }
     context.out().emit(&value, || {
         let (out, only) = (args.out.display(), tenant_id.map(|id| format!(" --tenant {id}")).unwrap_or_default());
         let pin = origin.map(|origin| format!(" --origin {origin}")).unwrap_or_default();
         format!("{out} has the archive up to size {size}; {objects} objects with {bytes} bytes are new\ncheck it with: assent-verify {out} --root-key FILE{pin}{only}")
     })
+}
+
+/// The command that verifies the copy. It is made first, because the copy cannot have seals from after the start of the fetch.
+fn verifier(context: &Context, state: &Path, args: &FetchArgs) -> Result<Command, CliError> {
+    let root_key = context.configured_root_key();
+    let root_key = root_key.ok_or_else(|| CliError::Usage("--verify requires --root-key".to_owned()))?;
+    let mut command = Command::new(crate::files::find_program(VERIFIER)?);
+    command.arg(Path::new(".").join(&args.out)).args(["--root-key", &root_key.to_string(), "--state"]).arg(state);
+    if !args.options.iter().any(|option| option.split('=').next() == Some("--as-of")) {
+        let as_of = Time(assent_storage::now().0.saturating_sub(UPLOAD_DELAY_MICROS_MAX));
+        command.args(["--as-of", &as_of.to_string()]);
+    }
+    command.args(context.origin_flag().iter().flat_map(|origin| ["--origin", origin]));
+    command.args(context.out().is_json().then_some("--json")).args(&args.options);
+    Ok(command)
 }
 
 /// `ledger` is the directory of one ledger, or empty for all.
@@ -124,9 +165,11 @@ impl Fetched {
             }
             self.covered += 1;
         }
-        let is_new = |object: &&StoredObject| {
-            !fs::metadata(out.join(&object.path)).is_ok_and(|file| file.len() == object.length)
-        };
+        // A crash can leave an empty file. Any other is the auditor's record of what the storage once had.
+        let kept = |object: &StoredObject| fs::metadata(out.join(&object.path)).ok().map(|file| file.len());
+        let is_new = |object: &&StoredObject| kept(object).is_none_or(|length| length == 0 && object.length > 0);
+        let differing = objects.iter().filter(|object| !is_new(object) && kept(object) != Some(object.length));
+        self.conflicts.extend(differing.map(|object| object.path.clone()));
         let copies = futures::stream::iter(objects.iter().filter(is_new)).map(|object| copy(storage, object, out));
         let lengths: Vec<u64> = copies.buffer_unordered(AT_ONCE).try_collect().await?;
         self.objects += lengths.len() as u64;
