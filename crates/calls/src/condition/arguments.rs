@@ -53,9 +53,16 @@ pub fn any<'a>(root: &'a RawValue, path: &[Step], reading: Reading, test: &dyn F
     if reading == Reading::Literal || !starts_with_args(path) {
         return at(0, test);
     }
+    let args_type = |result: &Truth| match result {
+        Truth::Unknown(Cause::WrongType { path, found, .. }) if path == "args" => Some(*found),
+        _ => None,
+    };
     match [0, 1].map(|depth| (at(depth, &is_present) != Truth::False).then(|| at(depth, test))) {
-        [Some(nested), Some(own)] if nested != own => Truth::Unknown(Cause::DuplicateKey { path: describe(path) }),
-        [nested, own] => own.or(nested).unwrap_or_else(|| test(Found::Absent)),
+        [Some(nested), Some(own)] if nested != own && args_type(&nested).is_none() => {
+            Truth::Unknown(Cause::DuplicateKey { path: describe(path) })
+        }
+        // A command's list of arguments has no members, but a string may contain JSON.
+        [nested, own] => own.or(nested.filter(|it| args_type(it) != Some(LIST))).unwrap_or_else(|| test(Found::Absent)),
     }
 }
 

@@ -4,9 +4,9 @@ use std::cmp::Ordering;
 
 use serde_json::value::RawValue;
 
-use super::arguments::{self, BOOLEAN, Found, LIST, NULL, NUMBER, TEXT, type_of};
+use super::arguments::{self, BOOLEAN, Found, LIST, NULL, NUMBER, OBJECT, TEXT, type_of};
 use super::decimal::Decimal;
-use super::syntax::{Expression, Literal, Path, Test};
+use super::syntax::{Expression, Literal, Path, Step, Test};
 use super::text::Reading;
 use super::truth::{Cause, Truth};
 
@@ -44,6 +44,20 @@ impl Operand<'_> {
             Test::Has => Ok(Truth::True),
             Test::Compare(operator, literal) => Ok(operator.accepts(compare(literal)?).into()),
             Test::In(literals) => Ok(any(literals.iter().map(|literal| compare(literal).map(Ordering::is_eq)))),
+            Test::Includes(Literal::Text(key)) if type_of(value) == OBJECT => {
+                Ok(arguments::any(value, &[Step::Key(key.clone())], self.reading, &arguments::is_present))
+            }
+            Test::Includes(literal) if type_of(value) == LIST => {
+                Ok(arguments::any(value, &[Step::Each], self.reading, &|found| match found {
+                    Found::Value(element) => {
+                        any([self.compare(element, literal, "[*]").map(Ordering::is_eq)].into_iter())
+                    }
+                    Found::Absent => Truth::False,
+                }))
+            }
+            Test::Includes(_) => {
+                Err(Cause::WrongType { path: self.path.to_string(), found: type_of(value), expected: LIST })
+            }
             Test::StartsWith(start) => Ok(self.text(value)?.starts_with(&*self.reading.text(start)).into()),
             Test::EndsWith(end) => Ok(self.text(value)?.ends_with(&*self.reading.text(end)).into()),
             Test::Contains(Literal::Text(part)) if is_negated && self.is_mixed(value, &self.reading.text(part)) => {

@@ -32,13 +32,16 @@ pub struct Condition {
 impl Condition {
     /// Parses a condition.
     pub fn parse(source: &str) -> Result<Condition, ConditionError> {
-        Ok(Condition { expression: parse::parse(source)?, source: source.trim().to_owned(), reading: Reading::Policy })
+        // No policy has a string such as 'C:\dir', so it keeps its meaning.
+        let expression = parse::parse(source, Reading::Policy).or_else(|_| parse::parse(source, Reading::Literal))?;
+        Ok(Condition { expression, source: source.trim().to_owned(), reading: Reading::Policy })
     }
 
     /// The same condition as reports of format `report/1` evaluated it: text is compared by code point, and `args` is a key like any other.
     #[must_use]
     pub fn literal(&self) -> Condition {
-        Condition { reading: Reading::Literal, ..self.clone() }
+        let expression = parse::parse(&self.source, Reading::Literal).unwrap_or_else(|_| self.expression.clone());
+        Condition { source: self.source.clone(), expression, reading: Reading::Literal }
     }
 
     /// Evaluates the condition on the bytes of a JSON object.

@@ -11,6 +11,7 @@
 
 use super::decimal::Decimal;
 use super::syntax::{Expression, Literal, Operator, Path, Step, Test, continues_name, starts_name, starts_with_args};
+use super::text::Reading;
 use crate::limits::{COMPARISONS_MAX, CONDITION_BYTES_MAX, EXPONENT_DIGITS_MAX, NESTING_MAX, PATH_STEPS_MAX};
 
 /// Longer operators precede their prefixes.
@@ -48,8 +49,8 @@ impl ConditionError {
     }
 }
 
-pub fn parse(source: &str) -> Result<Expression, ConditionError> {
-    let mut parser = Parser { source, rest: source, comparisons: 0 };
+pub fn parse(source: &str, reading: Reading) -> Result<Expression, ConditionError> {
+    let mut parser = Parser { source, rest: source, comparisons: 0, reading, has_escapes: false };
     if source.len() > CONDITION_BYTES_MAX {
         return Err(parser.error(format!("the condition is longer than {CONDITION_BYTES_MAX} bytes")));
     }
@@ -60,7 +61,7 @@ pub fn parse(source: &str) -> Result<Expression, ConditionError> {
 
 /// Parses a path to one value.
 pub fn parse_path(source: &str) -> Result<Path, ConditionError> {
-    let mut parser = Parser { source, rest: source, comparisons: 0 };
+    let mut parser = Parser { source, rest: source, comparisons: 0, reading: Reading::Literal, has_escapes: false };
     let path = parser.path()?;
     let is_single = parser.rest.is_empty() && !path.0.contains(&Step::Each);
     if is_single { Ok(path) } else { Err(parser.error("expected the path of one value, without [*]")) }
@@ -70,6 +71,9 @@ struct Parser<'a> {
     source: &'a str,
     rest: &'a str,
     comparisons: usize,
+    reading: Reading,
+    /// Whether the current test is spelled as in a policy, where single quotes take escapes too.
+    has_escapes: bool,
 }
 
 impl<'a> Parser<'a> {
@@ -130,7 +134,7 @@ impl<'a> Parser<'a> {
             let inner = self.any(depth + 1)?;
             return self.expect(")").map(|()| inner);
         }
-        self.comparisons += 1;
+        (self.comparisons, self.has_escapes) = (self.comparisons + 1, false);
         if self.comparisons > COMPARISONS_MAX {
             return Err(self.error(format!("the condition has more than {COMPARISONS_MAX} comparisons")));
         }
@@ -146,6 +150,7 @@ impl<'a> Parser<'a> {
             return self.value_first();
         }
         let mut path = self.path()?;
+        self.has_escapes = self.reading == Reading::Policy && starts_with_args(&path.0);
         let test = if self.rest.starts_with('(') { self.method(&mut path)? } else { self.test(&path)? };
         Ok(Expression::Test(path, test))
     }
@@ -153,14 +158,21 @@ impl<'a> Parser<'a> {
     /// A test whose value precedes its path, as in `"admin" in args.roles`.
     fn value_first(&mut self) -> Result<Expression, ConditionError> {
         let at_value = self.error(EXPECTED_NAME);
+        self.has_escapes = self.reading == Reading::Policy;
         let literal = self.literal().map_err(|_| at_value.clone())?;
-        let (operator, step) =
-            if self.keyword("in") { (Some(Operator::Equal), Some(Step::Each)) } else { (self.operator(), None) };
-        let (operator, path) = operator.zip(self.path().ok()).ok_or(at_value)?;
-        Ok(Expression::Test(
-            Path(path.0.into_iter().chain(step).collect()),
-            Test::Compare(operator.mirrored(), literal),
-        ))
+        let test = match (self.keyword("in"), self.operator()) {
+            (true, None) => Test::Includes(literal),
+            (false, Some(operator)) => Test::Compare(operator.mirrored(), literal),
+            _ => return Err(at_value),
+        };
+        let Path(mut steps) = self.path().map_err(|_| at_value)?;
+        if let (Test::Includes(Literal::Text(key)), [Step::Key(name)]) = (&test, steps.as_slice())
+            && name == "args"
+        {
+            steps.push(Step::Key(key.clone()));
+            return Ok(Expression::Test(Path(steps), Test::Has));
+        }
+        Ok(Expression::Test(Path(steps), test))
     }
 
     /// A call of the method that is the path's last step.
@@ -280,10 +292,12 @@ impl<'a> Parser<'a> {
         Ok(literal)
     }
 
-    /// A string in double quotes with JSON's escapes, or in single quotes without escapes.
+    /// A string in double quotes with JSON's escapes, or in single quotes.
     fn string(&mut self) -> Result<String, ConditionError> {
         self.skip_space();
-        let (text, rest) = if let Some(inner) = self.rest.strip_prefix('\'') {
+        let (text, rest) = if let Some(inner) = self.rest.strip_prefix('\'').filter(|_| self.has_escapes) {
+            unescape(inner).ok_or_else(|| self.error("the string has no closing quote, or an unknown escape"))?
+        } else if let Some(inner) = self.rest.strip_prefix('\'') {
             let (text, rest) = inner.split_once('\'').ok_or_else(|| self.error("the string has no closing quote"))?;
             (text.to_owned(), rest)
         } else if self.rest.starts_with('"') {
@@ -303,5 +317,18 @@ impl<'a> Parser<'a> {
         };
         self.rest = rest;
         Ok(text)
+    }
+}
+
+/// A policy's string after its opening single quote, and the text after the closing one.
+fn unescape(inner: &str) -> Option<(String, &str)> {
+    let (mut json, mut chars) = (String::from('"'), inner.chars());
+    loop {
+        match chars.next()? {
+            '\'' => return Some((serde_json::from_str(&(json + "\"")).ok()?, chars.as_str())),
+            '"' => json.push_str("\\\""),
+            '\\' => json.extend(chars.next().map(|c| if c == '\'' { c.to_string() } else { format!("\\{c}") })),
+            c => json.push(c),
+        }
     }
 }

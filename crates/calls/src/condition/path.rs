@@ -18,12 +18,17 @@ impl ArgumentPath {
     /// The value's JSON text as it was recorded; `None` if it is missing or null.
     pub fn select<'a>(&self, arguments: &'a [u8]) -> Result<Option<&'a str>, Cause> {
         let (root, selected) = (arguments::parse(arguments).ok_or(Cause::NotJson)?, Cell::new(None));
-        let result = arguments::any(root, &self.0.0, Reading::Literal, &|found| {
-            if let Found::Value(value) = found {
-                selected.set(Some(value.get()));
-            }
-            Truth::True
-        });
+        let select = |reading| {
+            arguments::any(root, &self.0.0, reading, &|found| match found {
+                Found::Value(value) => {
+                    selected.set(Some(value.get()));
+                    Truth::True
+                }
+                Found::Absent => Truth::False,
+            })
+        };
+        let result =
+            Some(select(Reading::Literal)).filter(|it| *it == Truth::True).unwrap_or_else(|| select(Reading::Policy));
         if let Truth::Unknown(cause) = result { Err(cause) } else { Ok(selected.get()) }
     }
 }

@@ -20,6 +20,8 @@ pub enum Test {
     Contains(Literal),
     Compare(Operator, Literal),
     In(Vec<Literal>),
+    /// An element of a list, or a key of an object.
+    Includes(Literal),
     StartsWith(String),
     EndsWith(String),
 }

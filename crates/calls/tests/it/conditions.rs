@@ -1,6 +1,6 @@
 //! Parsing and evaluating conditions.
 
-use assent_calls::{Condition, Truth};
+use assent_calls::{ArgumentPath, Condition, Truth};
 
 fn judge(condition: &str, arguments: &str) -> String {
     match Condition::parse(condition).unwrap().evaluate(arguments.as_bytes()) {
@@ -58,6 +58,8 @@ fn paths_operators_and_precedence() {
     ] {
         assert_eq!(judge(condition, arguments), expected.to_string(), "{condition}");
     }
+    let select = |path: &str| path.parse::<ArgumentPath>().unwrap().select(arguments.as_bytes());
+    assert_eq!([select("ok"), select("args.ok"), select("args.memo")], [Ok(Some("true")), Ok(Some("true")), Ok(None)]);
     let condition = Condition::parse(r#"amout > 1 or order["items"][*].price > 1 or amout < 0"#).unwrap();
     assert_eq!(condition.paths(), ["amout", "order.items[*].price"]);
     assert_eq!(condition.absent(arguments.as_bytes()), ["amout"]);
@@ -78,6 +80,14 @@ fn text_and_spelling_are_those_of_a_policy() {
     for (condition, arguments, expected) in [
         ("ö = 1", r#"{"ö": 1, "o\u0308": 2}"#, "`ö` occurs more than once"),
         ("args.n > 5", r#"{"args": {"n": 9}}"#, "true"),
+        ("args.cmd == 'rm' && !has(args.force) && 'cmd' in args", r#"{"cmd": "rm", "args": ["-rf"]}"#, "true"),
+        (
+            r#"args.a.startsWith('C:\\W') && args.b == 'it\'s "\u00e4"'"#,
+            r#"{"a": "C:\\Win", "b": "it's \"ä\""}"#,
+            "true",
+        ),
+        (r"args.a == 'C:\Win' and a = 'C:\Win'", r#"{"a": "C:\\Win"}"#, "true"),
+        ("'Cookie' in args.headers && !('Host' in args.headers)", r#"{"headers": {"Cookie": "a"}}"#, "true"),
         ("args.n > 5", r#"{"args": {}, "n": 9}"#, "true"),
         ("args.n > 5", r#"{"args": {"n": 1}, "n": 9}"#, "`args.n` occurs more than once"),
         ("args.n.endsWith('1')", r#"{"n": 1}"#, "`args.n` is a number, not a string"),
