@@ -74,6 +74,11 @@ impl TextSearch {
         best
     }
 
+    /// Whether a memory key is the hash that an SDK sent for it, inside which no text can be found.
+    pub fn is_hashed_key(key: &[u8]) -> bool {
+        key.starts_with(HASHED_KEY.as_bytes())
+    }
+
     fn find_folded(&self, folded: &str, is_binary: bool) -> Option<Occurrence> {
         let mut partial = None;
         let hashed = folded.contains(HASHED_KEY).then_some(&self.hashed).into_iter().flatten();

@@ -61,6 +61,8 @@ pub struct Findings {
     pub partial: u64,
     /// The first of those.
     pub partial_examples: Vec<Finding>,
+    /// Memory writes that are not selected, and whose key an SDK has hashed.
+    pub hashed_keys: u64,
     /// The positions of the policies that contain a text.
     pub policies: Vec<u64>,
     /// For each field of entries that contains a text: the number of entries, and the first one's position.
@@ -77,7 +79,8 @@ impl Findings {
             "searched": self.searched, "selected": self.selected.len(),
             "not_opened": {"erased": self.erased, "missing": self.unopened - self.erased},
             "not_selected": {
-                "inside_words": self.partial, "policies": policies, "permanent_fields": self.permanent.iter().map(field).collect::<Value>(),
+                "inside_words": self.partial, "hashed_keys": self.hashed_keys, "policies": policies,
+                "permanent_fields": self.permanent.iter().map(field).collect::<Value>(),
             },
         })
     }

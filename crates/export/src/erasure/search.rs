@@ -30,13 +30,15 @@ pub enum Scope {
     Run,
 }
 
-/// The fields of a body that name a tool, a call or an erased payload.
+/// The fields of a body that name a tool, a call, an erased payload or a memory access.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Body {
     approval: Option<serde_json::Value>,
     decision_id: String,
     entry: String,
+    key: Option<serde_json::Value>,
+    op: String,
     tool: String,
 }
 
@@ -44,6 +46,17 @@ impl Body {
     fn of(entry: &EntryView<'_>) -> Body {
         serde_json::from_str(entry.body).unwrap_or_default()
     }
+}
+
+/// A salted key is in a payload, and any other in the body.
+fn writes_hashed_key(entry: &EntryView<'_>, contents: &[Option<Vec<u8>>]) -> bool {
+    let Some(body) = (entry.kind == kind::MEMORY_ACCESS).then(|| Body::of(entry)).filter(|body| body.op == "write")
+    else {
+        return false;
+    };
+    let salted = entry.payloads().zip(contents).filter(|(payload, _)| payload.role == "key");
+    let keys = salted.filter_map(|(_, content)| content.as_deref());
+    keys.chain(body.key.as_ref().and_then(|key| Some(key.as_str()?.as_bytes()))).any(TextSearch::is_hashed_key)
 }
 
 /// Searches a tenant's entries since a time. `is_partial_match` also matches a text inside longer words and numbers.
@@ -113,13 +126,14 @@ impl Search<'_> {
                 examples.extend((examples.len() < EXAMPLES_MAX).then(|| finding.clone()));
             }
         }
-        let mut fields = permanent::matching_fields(entry, self.texts);
+        let mut fields = permanent::matching_fields(entry, self.texts, self.is_partial_match);
         for field in fields.keys() {
             self.findings.permanent.entry(field.clone()).or_insert((0, entry.seq.0)).0 += 1;
         }
         fields.retain(|_, is_whole| *is_whole || self.is_partial_match);
         // A memory value that is stored under a person's name is about that person.
         let has_match = fields.contains_key("body.key") || payloads.iter().any(|finding| self.is_match(finding));
+        self.findings.hashed_keys += u64::from(!has_match && writes_hashed_key(entry, contents));
         match self.scope {
             Scope::Payload => {
                 return self

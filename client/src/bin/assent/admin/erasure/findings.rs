@@ -48,6 +48,10 @@ pub fn report(findings: &Findings) -> String {
     remains.extend(
         findings.policies.iter().map(|seq| format!("the policy in entry {seq} has the text; nodes keep policies")),
     );
+    remains.extend((findings.hashed_keys > 0).then(|| {
+        let writes = counted(findings.hashed_keys, "memory write");
+        format!("{writes} under other keys that an SDK hashed; to find one, give its whole key exactly, such as 'customer NAME'")
+    }));
     if findings.partial > 0 {
         let payloads = counted(findings.partial, "payload");
         remains.push(format!("{payloads} with the text only inside a longer word or number; --partial selects them"));
