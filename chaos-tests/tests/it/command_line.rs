@@ -119,11 +119,26 @@ async fn a_fetched_copy_is_verified_and_never_overwritten(real: &RealCluster) {
     let stale = assent(real, &format!("{fetch} -- --as-of 2999-01-01")).await;
     assert!(stale.code == Some(12) && stale.out.starts_with("INCOMPLETE tail-cut"), "{stale:?}");
     let spans = real.dir().join("copy").join(ledger_prefix(real.cluster.origin())).join("spans.2");
-    let kept = std::fs::read_dir(spans).unwrap().next().unwrap().unwrap().path().join("leaves");
-    std::fs::write(&kept, "another history").unwrap();
-    let refused = assent(real, &fetch).await;
-    assert!(refused.code == Some(1) && refused.err.contains("the copy was kept"), "{refused:?}");
-    assert_eq!(std::fs::read(kept).unwrap(), b"another history");
+    let last = fs::read_dir(spans).unwrap().map(|span| span.unwrap().path()).max().unwrap();
+    let mut same_length = fs::read(last.join("checkpoint")).unwrap();
+    same_length.reverse();
+    for (object, other) in [("checkpoint", &same_length[..]), ("leaves", b"shorter")] {
+        let genuine = fs::read(last.join(object)).unwrap();
+        fs::write(last.join(object), other).unwrap();
+        let refused = assent(real, &fetch).await;
+        assert!(
+            refused.code == Some(1) && refused.err.contains(&format!("/{object}; the copy was kept")),
+            "{refused:?}"
+        );
+        assert_eq!(fs::read(last.join(object)).unwrap(), other);
+        fs::write(last.join(object), genuine).unwrap();
+    }
+    // A copy that is longer than the storage, and one with other spans.
+    for (start, difference) in [(1_000_000, "but the copy at 2000000"), (1, "but the copy one from 1 to 2000000")] {
+        fs::create_dir(last.with_file_name(format!("{start:020}-{:020}", 2_000_000))).unwrap();
+        let refused = assent(real, &fetch).await;
+        assert!(refused.code == Some(1) && refused.err.contains(difference), "{refused:?}");
+    }
 }
 
 async fn another_ledger_is_refused(real: &RealCluster) {

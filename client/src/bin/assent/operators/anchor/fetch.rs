@@ -1,6 +1,6 @@
 //! `assent anchor fetch`: the first version of each object into a folder. A plain copy of the bucket would take whatever was laid over them.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::Write as _;
 use std::os::unix::process::CommandExt as _;
@@ -16,6 +16,7 @@ use clap::Args;
 use futures::{StreamExt, TryStreamExt};
 use serde_json::json;
 
+use super::kept::{self, KeptCopy};
 use super::{AT_ONCE, links, span_of};
 use crate::connection::context::Context;
 use crate::terminal::output::{CliError, cannot, counted, warn};
@@ -59,8 +60,6 @@ pub struct Fetched {
     pub bytes: u64,
     /// Objects with a later version or a delete marker.
     pub covered: u64,
-    /// Objects that the folder has with another length. They are kept.
-    pub conflicts: Vec<String>,
     /// The opaque id of the one tenant.
     pub tenant_id: Option<String>,
 }
@@ -70,19 +69,12 @@ pub async fn run(context: &Context, args: FetchArgs) -> Result<(), CliError> {
         context.origin_flag().map(Origin::new).transpose().map_err(|e| CliError::Usage(format!("--origin: {e}")))?;
     let ledger = origin.as_ref().map(ledger_prefix).unwrap_or_default();
     let verifier = args.verify.as_ref().map(|state| verifier(context, state, &args)).transpose()?;
-    let Fetched { size, objects, bytes, covered, conflicts, tenant_id } = match args.tenant {
+    let Fetched { size, objects, bytes, covered, tenant_id } = match args.tenant {
         Some(tenant) => links::fetch(context, tenant, &args.out).await?,
         None => everything(&super::open(context, args.storage).await?, &ledger, &args.out).await?,
     };
     if covered > WARNINGS_MAX {
         warn(&format!("{} more objects were overwritten or deleted", covered - WARNINGS_MAX));
-    }
-    if let Some(first) = conflicts.first() {
-        let (count, out) = (counted(conflicts.len() as u64, "object"), args.out.display());
-        return Err(CliError::Failed(format!(
-            "{out} and the storage differ in {count}, such as {first}; the copy was kept. It is damaged, or the storage has another \
-             history: fetch into a new directory, and compare them with `assent-verify NEW --archive {out}`"
-        )));
     }
     if size == 0 {
         let of = origin.map(|origin| format!(" of {origin}")).unwrap_or_default();
@@ -121,59 +113,95 @@ fn verifier(context: &Context, state: &Path, args: &FetchArgs) -> Result<Command
 /// `ledger` is the directory of one ledger, or empty for all.
 async fn everything(storage: &Storage, ledger: &str, out: &Path) -> Result<Fetched, CliError> {
     links::keep_for(out, "everybody")?;
-    let (began, mut fetched) = (assent_storage::now(), Fetched::default());
+    let (began, kept) = (assent_storage::now(), KeptCopy::new(out));
+    let mut fetch = Fetch { storage, out, kept, last_shared: None, fetched: Fetched::default() };
     let (mut objects, mut span) = (storage.list(ledger, ""), Vec::<StoredObject>::new());
-    let mut ledgers = BTreeSet::new();
+    // By ledger, an object of its newest span. The spans that a restore lost are in an earlier lineage's directory.
+    let mut newest = BTreeMap::<String, ((u32, u64), String)>::new();
     while let Some(object) = objects.try_next().await? {
         if span.first().is_some_and(|first| span_of(&first.path) != span_of(&object.path)) {
-            fetched.span(storage, &std::mem::take(&mut span), out).await?;
+            fetch.span(&std::mem::take(&mut span)).await?;
         }
         let attested = object.path.rsplit('/').next().and_then(AttestationName::parse).map_or(0, |name| name.size.0);
-        if span_of(&object.path).is_some() {
-            ledgers.extend(object.path.split('/').next().map(str::to_owned));
+        if let Some((name, _)) = span_of(&object.path) {
+            let mut parts = object.path.split('/');
+            let known = newest.entry(parts.next().unwrap_or_default().to_owned()).or_default();
+            let lineage = parts.next().and_then(|part| part.strip_prefix("from-")?.parse().ok()).unwrap_or(0);
+            if known.0 < (lineage, name.end.0) {
+                *known = ((lineage, name.end.0), object.path.clone());
+            }
             span.push(object);
-        } else if attested <= fetched.size || object.written < began {
+        } else if attested <= fetch.fetched.size || object.written < began {
             // The attestation of a span that came after the listing would make the copy look cut.
-            fetched.add(storage, &[object], out).await?;
+            fetch.add(&[object]).await?;
         }
     }
-    fetched.span(storage, &span, out).await?;
-    if ledgers.len() > 1 {
-        let names = Vec::from_iter(ledgers).join(", ");
+    fetch.span(&span).await?;
+    fetch.compare_last_shared().await?;
+    newest.values().try_for_each(|(_, object)| fetch.kept.check_end(object))?;
+    if newest.len() > 1 {
+        let names = Vec::from_iter(newest.into_keys()).join(", ");
         warn(&format!(
             "note: the storage has several ledgers ({names}), and the size is the largest; select one with --origin"
         ));
     }
-    Ok(fetched)
+    Ok(fetch.fetched)
 }
 
-impl Fetched {
-    async fn span(&mut self, storage: &Storage, objects: &[StoredObject], out: &Path) -> Result<(), CliError> {
+/// A fetch from the storage in progress.
+struct Fetch<'a> {
+    storage: &'a Storage,
+    out: &'a Path,
+    kept: KeptCopy,
+    /// The last checkpoint that both have, until it is compared.
+    last_shared: Option<StoredObject>,
+    fetched: Fetched,
+}
+
+impl Fetch<'_> {
+    async fn compare_last_shared(&mut self) -> Result<(), CliError> {
+        let Some(object) = self.last_shared.take() else { return Ok(()) };
+        self.kept.check_content(&object.path, &self.storage.read(&object, Some(0..object.length)).await?)
+    }
+
+    async fn span(&mut self, objects: &[StoredObject]) -> Result<(), CliError> {
         let Some((span, folder)) = objects.first().and_then(|first| span_of(&first.path)) else { return Ok(()) };
         if !objects.iter().any(|object| object.path.ends_with("/manifest")) {
             warn(&format!("{folder} was skipped: it has no manifest yet, or the manifest has expired"));
             return Ok(());
         }
-        self.size = self.size.max(span.end.0);
-        self.add(storage, objects, out).await
+        self.fetched.size = self.fetched.size.max(span.end.0);
+        objects.iter().take(1).try_for_each(|object| self.kept.check_span(&object.path))?;
+        let shared = objects.iter().find(|object| self.kept.has_checkpoint(&object.path));
+        let directory = |object: &StoredObject| kept::place(&object.path).map(|(_, directory)| directory.to_owned());
+        if shared.map(directory) != self.last_shared.as_ref().map(directory) {
+            self.compare_last_shared().await?;
+        }
+        self.add(objects).await?;
+        self.last_shared = shared.cloned();
+        Ok(())
     }
 
-    async fn add(&mut self, storage: &Storage, objects: &[StoredObject], out: &Path) -> Result<(), CliError> {
+    async fn add(&mut self, objects: &[StoredObject]) -> Result<(), CliError> {
         for object in objects.iter().filter(|object| object.covered) {
-            if self.covered < WARNINGS_MAX {
+            if self.fetched.covered < WARNINGS_MAX {
                 warn(&format!("{} was overwritten or deleted; fetching its first version", object.path));
             }
-            self.covered += 1;
+            self.fetched.covered += 1;
         }
-        // A crash can leave an empty file. Any other is the auditor's record of what the storage once had.
-        let kept = |object: &StoredObject| fs::metadata(out.join(&object.path)).ok().map(|file| file.len());
-        let is_new = |object: &&StoredObject| kept(object).is_none_or(|length| length == 0 && object.length > 0);
-        let differing = objects.iter().filter(|object| !is_new(object) && kept(object) != Some(object.length));
-        self.conflicts.extend(differing.map(|object| object.path.clone()));
-        let copies = futures::stream::iter(objects.iter().filter(is_new)).map(|object| copy(storage, object, out));
+        objects.iter().try_for_each(|object| self.kept.check_length(&object.path, object.length))?;
+        let is_new = |object: &&StoredObject| match object.length {
+            0 => !self.out.join(&object.path).exists(),
+            _ => self.kept.length(&object.path).is_none(),
+        };
+        let new: Vec<_> = objects.iter().filter(is_new).collect();
+        if !new.is_empty() {
+            self.compare_last_shared().await?;
+        }
+        let copies = futures::stream::iter(new).map(|object| copy(self.storage, object, self.out));
         let lengths: Vec<u64> = copies.buffer_unordered(AT_ONCE).try_collect().await?;
-        self.objects += lengths.len() as u64;
-        self.bytes += lengths.iter().sum::<u64>();
+        self.fetched.objects += lengths.len() as u64;
+        self.fetched.bytes += lengths.iter().sum::<u64>();
         Ok(())
     }
 }

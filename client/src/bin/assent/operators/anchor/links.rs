@@ -13,6 +13,7 @@ use futures::{StreamExt, TryStreamExt};
 
 use super::AT_ONCE;
 use super::fetch::{Download, Fetched};
+use super::kept::{KeptCopy, place};
 use crate::connection::context::Context;
 use crate::terminal::output::{CliError, cannot};
 
@@ -23,14 +24,21 @@ pub async fn fetch(context: &Context, tenant: String, out: &Path) -> Result<Fetc
     let client = context.client()?;
     let web = ClientBuilder::without_timeout().build_with(|builder| builder.read_timeout(SILENCE_MAX));
     let web = web.map_err(|error| CliError::Failed(error.to_string()))?;
-    let mut fetched = Fetched::default();
+    let (mut fetched, mut kept, mut newest) = (Fetched::default(), KeptCopy::new(out), String::new());
     loop {
         let request = v1::LinksRequest { tenant: tenant.clone(), after_size: fetched.size };
         let page = client.archive_links(request, context.deadline()).await?;
         if page.size <= fetched.size {
-            return Ok(fetched);
+            return kept.check_end(&newest).map(|()| fetched);
         }
         keep_for(out, &format!("tenant {tenant}"))?;
+        page.links.iter().try_for_each(|link| kept.check_span(&link.object))?;
+        let by_span = |link: &&v1::Link| place(&link.object).map(|(span, _)| span.end);
+        if let Some(link) = page.links.iter().filter(|link| kept.has_checkpoint(&link.object)).max_by_key(by_span) {
+            let answer = get(&web, link).await?;
+            kept.check_content(&link.object, &answer.bytes().await.map_err(unreadable)?)?;
+        }
+        newest = page.links.iter().max_by_key(by_span).map_or(newest, |link| link.object.clone());
         let mut objects: BTreeMap<&str, Vec<&v1::Link>> = BTreeMap::new();
         for link in page.links.iter().filter(|link| !out.join(&link.object).exists()) {
             objects.entry(&link.object).or_default().push(link);
@@ -61,12 +69,16 @@ pub fn keep_for(out: &Path, whom: &str) -> Result<(), CliError> {
     }
 }
 
+async fn get(web: &reqwest::Client, link: &v1::Link) -> Result<reqwest::Response, CliError> {
+    let request = web.get(&link.url);
+    let request = if link.range.is_empty() { request } else { request.header("range", &link.range) };
+    request.send().await.and_then(reqwest::Response::error_for_status).map_err(unreadable)
+}
+
 async fn copy(web: &reqwest::Client, object: &str, links: &[&v1::Link], out: &Path) -> Result<(), CliError> {
     let mut download = Download::begin(out, object)?;
     for link in links {
-        let request = web.get(&link.url);
-        let request = if link.range.is_empty() { request } else { request.header("range", &link.range) };
-        let mut answer = request.send().await.and_then(reqwest::Response::error_for_status).map_err(unreadable)?;
+        let mut answer = get(web, link).await?;
         if !answer.status().is_success() || answer.content_length() != Some(link.length) {
             return Err(CliError::Failed(format!(
                 "the storage did not return the {} requested bytes of {object} (status {})",

@@ -2,6 +2,7 @@
 
 mod fetch;
 pub mod holds;
+mod kept;
 mod links;
 pub mod lock_probe;
 
