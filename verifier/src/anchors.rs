@@ -118,8 +118,11 @@ impl Anchors {
         let (mut confirmed, mut findings) = (Vec::new(), Vec::new());
         for Anchor { path, bytes, size, root, ours, .. } in &self.list {
             let (kind, detail) = match (VerifiedCheckpoint::verify_with(bytes, keyring), ours) {
+                // Its key may be newer than the excerpt.
+                (_, None) => {
+                    (Kind::TailCut, "cannot be compared here; add --archive with a copy that covers it".to_owned())
+                }
                 (Err(error), _) => (Kind::AnchorUntrusted, format!("does not verify: {error}")),
-                (_, None) => (Kind::TailCut, "cannot be compared without more of the ledger; add --archive".to_owned()),
                 (_, Some(ours)) if ours != root => (Kind::CheckpointContradicts, "has a different root".to_owned()),
                 _ => {
                     confirmed.push(*size);

@@ -42,7 +42,7 @@ pub fn run(arguments: impl IntoIterator<Item = String>) -> Result<(u8, String), 
     let other =
         match &ledger {
             None => input.find_one(&marks)?,
-            Some(_) if marks.iter().all(|mark| !input.directory().join(mark).exists()) => None,
+            Some(ledger) if !is_mixed(&input, ledger, &marks)? => None,
             Some(_) => return Err(
                 "it contains both an archive and the files of an export, evidence or a report; verify each by itself"
                     .into(),
@@ -76,6 +76,13 @@ pub fn run(arguments: impl IntoIterator<Item = String>) -> Result<(u8, String), 
     Ok((verdict.exit_code(), text))
 }
 
+/// Whether an archive's verdict could pass for that of a page. A working directory may have an export or a report beside the archive.
+fn is_mixed(input: &Input, ledger: &LedgerDir, marks: &[&str]) -> io::Result<bool> {
+    let mut around = ledger.dir.ancestors().take_while(|directory| directory.starts_with(input.directory()));
+    let is_inside = around.any(|directory| marks.iter().any(|mark| directory.join(mark).exists()));
+    Ok(is_inside || (matches!(input, Input::Unpacked(_)) && !input.find(marks)?.is_empty()))
+}
+
 fn archive(words: &Words, input: &Input, ledger: Option<&LedgerDir>) -> Result<(u8, String), Box<dyn Error>> {
     let options = Options { dir: input.directory().to_owned(), ..args::archive_options(words)? };
     let (mut anchors, state_path) = (Anchors::load(&options.known_checkpoints)?, words.get("--state").map(Path::new));
@@ -93,7 +100,7 @@ fn archive(words: &Words, input: &Input, ledger: Option<&LedgerDir>) -> Result<(
                 .filter(|_| size < end.size)
                 .into_iter()
                 .for_each(|root| anchors.add_verified(path, (size, root), Vec::new()));
-            anchors.add_verified(path, (end.size, end.root), Vec::new());
+            anchors.add_verified(path, (end.size, end.root), end.note.clone());
         }
         defect = reference.defect();
     }
@@ -113,6 +120,9 @@ fn archive(words: &Words, input: &Input, ledger: Option<&LedgerDir>) -> Result<(
     (extent.resumed_at, extent.beside) =
         (resumed_at, ledger.map(|ledger| beside(input, ledger)).transpose()?.unwrap_or_default());
     suggest_tenant(&mut report, &options);
+    if let Some(finding) = report.findings.first_mut().filter(|_| ledger.is_none()) {
+        finding.detail.push_str("; nor is there an export, evidence or a report in its first three levels");
+    }
     let text = match Format::of(words) {
         Format::Json => report.json_within(&extent) + "\n",
         Format::Quiet => report.headline_within(&extent) + "\n",

@@ -153,6 +153,10 @@ pub fn find_ledger(
     origin: Option<&Origin>,
     root_key: &PublicKey,
 ) -> Result<Option<LedgerDir>, VerifyError> {
+    if dir.is_file() {
+        let source = io::Error::other("this command needs a directory; unpack the file first");
+        return Err(VerifyError::Io { path: dir.to_path_buf(), source });
+    }
     let mut level = subdirectories(dir).map_err(|source| VerifyError::Io { path: dir.to_path_buf(), source })?;
     let mut found = Vec::from_iter(is_ledger(dir).then(|| renamed_ledger(dir)));
     for _ in 0..SEARCH_DEPTH_MAX {

@@ -12,12 +12,16 @@ const THREADS_MAX: usize = 16;
 const QUEUE_LENGTH: usize = 2;
 
 /// The threads' results. Of `n` threads, thread `k` reads the spans `k`, `k + n`, and so on.
-pub struct Prefetched<T>(Vec<Receiver<(usize, Option<T>)>>);
+pub struct Prefetched<T> {
+    queues: Vec<Receiver<(usize, Option<T>)>>,
+    next: usize,
+}
 
 impl<T> Prefetched<T> {
-    /// The result for a span, if a thread has read it. Indexes must ascend.
+    /// The result for a span, if a thread has read it, and neither it nor a later one was taken.
     pub fn take(&mut self, index: usize) -> Option<T> {
-        self.0.get(index.checked_rem(self.0.len())?)?.iter().find(|(read, _)| *read == index)?.1
+        self.next = (index >= self.next).then_some(index + 1)?;
+        self.queues.get(index.checked_rem(self.queues.len())?)?.iter().find(|(read, _)| *read == index)?.1
     }
 }
 
@@ -41,6 +45,20 @@ pub fn scope<T: Send, R>(
             receiver
         };
         // Dropping the queues stops the threads.
-        walk(&mut Prefetched((0..count).map(start).collect()))
+        walk(&mut Prefetched { queues: (0..count).map(start).collect(), next: 0 })
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_span_that_is_requested_twice_does_not_discard_the_later_ones() {
+        let (sender, receiver) = sync_channel(3);
+        (0..3).for_each(|index| sender.send((index, Some(index))).unwrap());
+        drop(sender);
+        let mut spans = Prefetched { queues: vec![receiver], next: 0 };
+        assert_eq!([1, 1, 2].map(|index| spans.take(index)), [Some(1), None, Some(2)]);
+    }
 }

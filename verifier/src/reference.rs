@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use assent_ledger::archive::{SpanFolder, SpanObject};
 use assent_ledger::hash::Hash;
@@ -15,7 +15,7 @@ use crate::anchors::Anchors;
 use crate::input::Input;
 use crate::layout::{self, LedgerDir};
 use crate::walk::{Walker, verify_with};
-use crate::{Options, Report};
+use crate::{Finding, Kind, Options, Report, Verdict};
 
 /// A verified archive.
 pub struct Reference {
@@ -26,6 +26,8 @@ pub struct Reference {
     pub input: Input,
     /// The origin that selects the ledger in it, unless its directory was renamed.
     pub origin: Option<Origin>,
+    /// The files of known checkpoints and receipts.
+    records: Vec<PathBuf>,
 }
 
 /// The end of an archive's valid part.
@@ -33,6 +35,8 @@ pub struct End {
     pub size: u64,
     pub root: Hash,
     pub sealed: Time,
+    /// The signed checkpoint.
+    pub note: Vec<u8>,
     /// Its root at the requested size, unless that is beyond the end or has expired.
     pub probed: Option<Hash>,
     /// The hash of each tenant's last entry, if the archive shows them all.
@@ -60,22 +64,36 @@ impl Reference {
         {
             return Err(io::Error::other(format!("--archive {}: it contains no archive of {origin}", path.display())));
         }
-        Ok(Reference { report, end: end.flatten(), input, origin: options.origin })
+        Ok(Reference {
+            report,
+            end: end.flatten(),
+            input,
+            origin: options.origin,
+            records: [options.known_checkpoints, options.receipts].concat(),
+        })
     }
 
-    /// The archive's decisive finding, if it is not valid.
-    pub fn defect(&self) -> Option<crate::Finding> {
-        let finding = self.report.decisive()?;
+    /// The archive's decisive finding, if it is not valid. That a checkpoint or receipt is newer than the reader's copy is no defect.
+    pub fn defect(&self) -> Option<Finding> {
+        let is_newer = |finding: &Finding| {
+            let is_record =
+                |record: &PathBuf| finding.path.as_ref().is_some_and(|it| it.starts_with(&*record.to_string_lossy()));
+            let kinds = [Kind::TailCut, Kind::ReceiptNotSealed, Kind::AnchorUntrusted, Kind::ReceiptUntrusted];
+            kinds.contains(&finding.kind)
+                && self.end.as_ref().is_some_and(|end| finding.seq >= end.size)
+                && self.records.iter().any(is_record)
+        };
+        let finding = self.report.findings.iter().find(|it| it.kind.verdict() != Verdict::Valid && !is_newer(it))?;
         let place = finding.path.as_ref().map(|path| format!(" ({path})")).unwrap_or_default();
         let detail =
             format!("--archive has the finding {} at entry {}: {}{place}", finding.kind, finding.seq, finding.detail);
-        Some(crate::Finding::new(finding.kind, finding.seq, detail))
+        Some(Finding::new(finding.kind, finding.seq, detail))
     }
 }
 
 impl End {
     fn of(walker: &Walker<'_>, probe: u64) -> Option<End> {
-        let (size, root) = walker.newest.as_ref().map(|newest| (newest.size().0, *newest.root()))?;
+        let (size, root, note) = walker.newest.as_ref().map(|it| (it.size().0, *it.root(), it.note().to_bytes()))?;
         let mut spans = layout::list_spans(walker.ledger).ok()?.0;
         // A span that failed may have changed the tenant map.
         let has_heads = !walker.folded.is_empty() && spans.last().is_some_and(|last| last.span.end.0 == size);
@@ -83,7 +101,16 @@ impl End {
         let is_skipped = |start: u64| walker.coverage.expired.gaps.iter().any(|gap| gap.contains(&start));
         spans.retain(|it| it.span.end.0 <= size && !is_skipped(it.span.start.0));
         let probed = walker.anchors.probes.get(&probe).copied().flatten();
-        Some(End { size, root, sealed: walker.coverage.seal_time, probed, heads, ledger: walker.ledger.clone(), spans })
+        Some(End {
+            size,
+            root,
+            note,
+            sealed: walker.coverage.seal_time,
+            probed,
+            heads,
+            ledger: walker.ledger.clone(),
+            spans,
+        })
     }
 
     /// The leaf hash at a position; `None` if its span has expired.

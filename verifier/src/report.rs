@@ -248,9 +248,9 @@ impl Report {
     }
 
     fn is_confirmed(&self) -> bool {
-        let Coverage { anchors, receipts, as_of, attested, .. } = &self.coverage;
+        let Coverage { anchors, receipts, attested, .. } = &self.coverage;
         let has_checkpoint = anchors.iter().any(|size| *size > 0);
-        has_checkpoint || receipts.confirmed > 0 || as_of.is_some() || attested.values().any(|it| it.count > 0)
+        has_checkpoint || receipts.confirmed > 0 || attested.values().any(|it| it.count > 0)
     }
 
     /// The external records that agree with the archive, in words.

@@ -1,6 +1,6 @@
 //! Compares an export, evidence or a report with the reader's external records. Its own signatures cannot show that the ledger was rolled back.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use assent_ledger::checkpoint::Checkpoint;
@@ -14,9 +14,9 @@ use super::lines::Lines;
 use super::task::Task;
 use crate::anchors::Anchors;
 use crate::finding::{Finding, Kind};
-use crate::receipts::Receipts;
+use crate::receipts::{Checked, Receipts};
 use crate::reference::{End, Reference};
-use crate::report::UNCONFIRMED;
+use crate::report::{UNCONFIRMED, kept_records};
 use crate::{Verdict, walk};
 
 /// A tenant's entries on both sides of the end of an archive that is older than they are.
@@ -77,6 +77,11 @@ impl Comparison {
 
     fn end(&self) -> Option<&End> {
         self.archive.as_ref()?.end.as_ref()
+    }
+
+    /// The hash of each tenant's last entry, if the archive ends at the same checkpoint.
+    pub fn heads(&self) -> Option<&BTreeSet<Hash>> {
+        self.end().filter(|end| end.root == self.checkpoint.root)?.heads.as_ref()
     }
 
     /// The sizes whose roots [`Comparison::root`] should get.
@@ -146,14 +151,19 @@ impl Comparison {
 
     /// Call it once the entries are proven. `is_attested` is whether a party that the reader named has attested the checkpoint.
     pub fn finish(self, keyring: &Keyring, is_attested: bool) -> Result<Confirmation, Failure> {
-        let (sizes, mut findings) = self.anchors.finish_excerpt(keyring);
-        let (receipts, last_receipt, more) = self.receipts.finish_excerpt(keyring).map_err(io::Error::other)?;
+        let (mut sizes, mut findings) = self.anchors.finish_excerpt(keyring);
+        let (seqs, more) = self.receipts.finish_excerpt(keyring).map_err(io::Error::other)?;
         findings.extend(more);
         let (mut parts, mut lines) = (Vec::new(), Lines::new());
-        let mut confirmed = last_receipt.max(sizes.last().and_then(|size| size.checked_sub(1)));
+        let mut confirmed = seqs.iter().copied().max().max(sizes.last().and_then(|size| size.checked_sub(1)));
+        let archived = self.end().map_or(0, |end| end.size);
+        let later = seqs.iter().filter(|seq| **seq >= archived).count() as u64;
+        let mut receipts = Checked { given: self.receipts.count(), confirmed: later };
         if let Some(archive) = &self.archive {
-            // The archive has judged the records that the directory cannot.
-            findings.retain(|finding| finding.kind.verdict() == Verdict::Diverged);
+            // The archive has judged the records up to its end.
+            let is_later =
+                |it: &Finding| it.seq > archived || (it.seq == archived && it.kind == Kind::ReceiptUntrusted);
+            findings.retain(|finding| finding.kind.verdict() == Verdict::Diverged || is_later(finding));
             match archive.end.as_ref().map(|end| self.against_archive(end)).transpose()? {
                 Some(Err(reason)) => findings.insert(0, self.divergence(&reason)),
                 Some(Ok(position)) => confirmed = confirmed.max(position),
@@ -165,21 +175,24 @@ impl Comparison {
                 }
                 defect => findings.extend(defect),
             }
+            let coverage = &archive.report.coverage;
             parts.extend(
-                archive.end.as_ref().map(|end| format!("the archive up to size {}, time {}", end.size, end.sealed)),
+                archive.end.as_ref().map(|end| format!("the archive up to size {archived}, time {}", end.sealed)),
             );
-            parts.extend(archive.report.external_records());
-            let expired = archive.report.coverage.not_checked.iter().filter(|note| note.ends_with("expired"));
+            parts.extend(coverage.as_of.map(|time| format!("no seal was overdue at {time}")));
+            parts.extend(coverage.attested.keys().map(|party| format!("{party} has attested the archive")));
+            sizes.extend(&coverage.anchors);
+            sizes.sort_unstable();
+            receipts.confirmed += coverage.receipts.confirmed;
+            let expired = coverage.not_checked.iter().filter(|note| note.ends_with("expired"));
             lines.extend(expired.map(|note| ("not checked", format!("--archive: {note}"))));
-        } else {
-            parts.extend(crate::report::kept_records(&sizes, receipts));
-            let rest = receipts.given - receipts.confirmed;
-            lines.extend(
-                (rest > 0)
-                    .then(|| ("not checked", format!("{rest} receipts of entries that are not here (--archive)"))),
-            );
-            parts.extend(is_attested.then(|| "the attestations above".to_owned()));
         }
+        parts.extend(kept_records(&sizes, receipts));
+        parts.extend(is_attested.then(|| "the attestations above".to_owned()));
+        let rest = receipts.given.saturating_sub(receipts.confirmed);
+        lines.extend(
+            (rest > 0).then(|| ("not checked", format!("{rest} receipts of entries that are not here (--archive)"))),
+        );
         if let Some(finding) = findings.into_iter().min_by_key(|finding| walk::weight(finding.kind)) {
             return Err(Failure::Records(finding));
         }

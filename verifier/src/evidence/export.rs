@@ -1,10 +1,10 @@
 //! Verifies a directory that `assent export` wrote against the root key.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
 use std::path::Path;
+use std::{io, mem};
 
-use assent_evidence::{EvidenceError, cosigned, file_bytes_max, keyring, kind};
+use assent_evidence::{EvidenceError, PAGE, cosigned, file_bytes_max, keyring, kind};
 use assent_ledger::entry::EntryView;
 use assent_ledger::evidence::KEYS;
 use assent_ledger::hash::{Hash, sha256};
@@ -37,6 +37,8 @@ struct Tally {
     comparison: Comparison,
     wanted: BTreeSet<u64>,
     size: u64,
+    /// Whether the export begins with entry 0, and so every chain with its first entry.
+    is_whole: bool,
     chains: BTreeMap<String, Chain>,
     audits: Audits,
     keys: Vec<u8>,
@@ -81,11 +83,11 @@ impl Tally {
             }
             Chain { first_tseq: tseq, count: 0, last: entry.tprev }
         });
-        let is_continued = entry.tprev == chain.last;
+        let is_continued = entry.tprev == chain.last && !(self.is_whole && chain.first_tseq > 0);
         (chain.count, chain.last) = (chain.count + 1, *hash);
         if !is_continued {
             let detail = format!(
-                "an entry of tenant {} before entry {seq} is missing; it was removed or has expired, so request a new export or the archive",
+                "an entry of tenant {} before entry {seq} is missing; it was removed or has expired, so request the archive, or an export with a later --since",
                 entry.tenant
             );
             return Some(Finding::new(Kind::TenantEntryWithheld, seq, detail));
@@ -119,6 +121,7 @@ pub fn check(task: &Task, input: &Input, directory: &Path) -> Result<Summary, Fa
         comparison,
         wanted,
         size,
+        is_whole: export.start.size().0 == 0,
         chains,
         audits,
         keys,
@@ -132,11 +135,7 @@ pub fn check(task: &Task, input: &Input, directory: &Path) -> Result<Summary, Fa
         tally.add(leaf, hash, tree);
     });
     read.map_err(failed)?;
-    if tally.keys.is_empty() {
-        let missing = || EvidenceError::Missing(format!("{KEYS}, which this release's `assent export` writes,"));
-        tally.keys = read_capped(&directory.join(KEYS), file_bytes_max(KEYS)).ok().flatten().ok_or_else(missing)?;
-    }
-    let keyring = keyring(origin, &root_key, &tally.keys)?;
+    let keyring = keyring(origin, &root_key, &keys_of(directory, mem::take(&mut tally.keys))?)?;
     cosigned(CHECKPOINT, &export.note, &keyring)?;
     let mut lines = describe(task, &mut tally)?;
     if let Some(party) = task.options.attesters.names().into_iter().next().filter(|_| task.archive.is_none()) {
@@ -158,10 +157,32 @@ pub fn check(task: &Task, input: &Input, directory: &Path) -> Result<Summary, Fa
     Summary::new("VALID", headline + &confirmation.suffix, lines).beside(&input.beside(directory)?)
 }
 
+/// The longer of the key entries and `keys.jsonl`, which must continue each other.
+fn keys_of(directory: &Path, entries: Vec<u8>) -> Result<Vec<u8>, EvidenceError> {
+    let listed = read_capped(&directory.join(KEYS), file_bytes_max(KEYS)).ok().flatten().unwrap_or_default();
+    let (shorter, longer) = if listed.len() < entries.len() { (listed, entries) } else { (entries, listed) };
+    if longer.is_empty() {
+        return Err(EvidenceError::Missing(format!("{KEYS}, which this release's `assent export` writes,")));
+    }
+    if longer.starts_with(&shorter) {
+        Ok(longer)
+    } else {
+        Err(EvidenceError::file(KEYS, "it differs from the exported entries"))
+    }
+}
+
 /// Judges the tenants' chains and signed approvals, and describes them.
 fn describe(task: &Task, tally: &mut Tally) -> Result<Lines, Failure> {
     let (pins, mut notes) = (&task.options.attesters.approvers, Vec::new());
-    let mut findings = Vec::from_iter(tally.defect.take());
+    let (mut findings, heads) = (Vec::from_iter(tally.defect.take()), tally.comparison.heads());
+    let cut = tally.chains.iter().filter(|(_, chain)| heads.is_some_and(|heads| !heads.contains(&chain.last)));
+    findings.extend(cut.map(|(name, _)| {
+        Finding::new(
+            Kind::TenantEntryWithheld,
+            0,
+            format!("the archive has later entries of tenant {name}, which are only hashes here"),
+        )
+    }));
     findings
         .extend(tally.chains.keys().filter_map(|name| tally.audits.settle(&sha256(&[name.as_bytes()])).map(at_entry)));
     findings.extend(tally.audits.report_expiry(pins, &mut notes));
@@ -181,10 +202,9 @@ fn describe(task: &Task, tally: &mut Tally) -> Result<Lines, Failure> {
         lines.extend(summary.anchors.iter().map(|anchor| ("approver key", approvers::describe(tenant, anchor))));
         notes.extend((!pins.contains_key(tenant)).then(|| approvers::not_pinned(tenant)));
     }
-    notes.extend(
-        (tally.hashes_only > 0)
-            .then(|| "whether a tenant's last entries are among the hashes; only the archive shows that".to_owned()),
-    );
+    notes.extend((tally.hashes_only > 0 && heads.is_none()).then(|| {
+        "whether a tenant's last entries are among the hashes; that requires an --archive of the same size".to_owned()
+    }));
     notes.extend(
         (tally.unsealed > 0)
             .then(|| format!("the last {} lines of {LINES}, which follow the checkpoint", tally.unsealed)),
@@ -201,6 +221,11 @@ fn other_files(directory: &Path, lines: &mut Lines) -> io::Result<u64> {
         .map(|(name, _)| name)
         .filter(|it| ![LINES, HASHES, CHECKPOINT, START, KEYS].contains(&&**it));
     let (payloads, added): (Vec<String>, Vec<String>) = names.partition(|name| PAYLOAD_FILES.contains(&&**name));
+    if let Some(page) = added.iter().find(|name| name.eq_ignore_ascii_case(PAGE)) {
+        return Err(io::Error::other(format!(
+            "{page} is unverified, because an export has no page; remove it to verify the export"
+        )));
+    }
     lines.extend(
         (!payloads.is_empty())
             .then(|| ("not checked", format!("{}: `assent-verify replay` reads those", payloads.join(", ")))),

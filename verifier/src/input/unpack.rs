@@ -144,6 +144,11 @@ fn tar(source: impl Read, output: &mut Output) -> io::Result<()> {
         match kind {
             _ if is_global => {}
             _ if kind.is_dir() && size == 0 => output.add(&name, 0, None::<io::Empty>)?,
+            // An incremental tar file lists each directory's names.
+            _ if kind.as_byte() == b'D' => {
+                output.add(&name, size, None::<io::Empty>)?;
+                io::copy(&mut entry, &mut io::sink())?;
+            }
             _ if kind.is_file() || kind.is_gnu_sparse() => output.add(&name, size, Some(&mut entry))?,
             _ => return Err(refused(&name, NOT_REGULAR)),
         }

@@ -11,7 +11,7 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::Origin;
 use assent_ledger::receipt::Receipt;
 
-use super::{Checked, Receipts, each_line, keep_first, unverified};
+use super::{Receipts, each_line, keep_first, unverified};
 use crate::VerifyError;
 use crate::finding::{Finding, Kind};
 
@@ -36,6 +36,10 @@ impl Receipts {
             })?;
         }
         Ok(())
+    }
+
+    pub fn count(&self) -> u64 {
+        self.claims.len() as u64
     }
 
     /// The index of each claim, by file and line.
@@ -75,10 +79,9 @@ impl Receipts {
         self.meet_hash(seq, hash);
     }
 
-    /// Verifies the signatures of those that were compared or belong to another ledger. Also returns the last confirmed position.
-    pub fn finish_excerpt(&self, keyring: &Keyring) -> Result<(Checked, Option<u64>, Vec<Finding>), VerifyError> {
-        let (places, mut checked) = (self.places(), Checked { given: self.claims.len() as u64, confirmed: 0 });
-        let (mut last, mut findings) = (None, Vec::new());
+    /// Verifies the signatures of those that were compared or belong to another ledger. Returns the confirmed positions.
+    pub fn finish_excerpt(&self, keyring: &Keyring) -> Result<(Vec<u64>, Vec<Finding>), VerifyError> {
+        let (places, mut confirmed, mut findings) = (self.places(), Vec::new(), Vec::new());
         for (file, path) in self.files.iter().enumerate() {
             each_line(path, |line, bytes| {
                 let claim = places.get(&(file, line)).and_then(|index| self.claims.get(*index));
@@ -88,7 +91,7 @@ impl Receipts {
                 let finding = match Receipt::parse(bytes).and_then(|it| it.verify_with(keyring)) {
                     Err(error) => unverified(claim.seq, &error),
                     Ok(_) if claim.found == Some(true) => {
-                        (checked.confirmed, last) = (checked.confirmed + 1, last.max(Some(claim.seq)));
+                        confirmed.push(claim.seq);
                         return Ok(());
                     }
                     Ok(_) => {
@@ -103,6 +106,6 @@ impl Receipts {
                 Ok(())
             })?;
         }
-        Ok((checked, last, findings))
+        Ok((confirmed, findings))
     }
 }

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use assent_ledger::ids::TenantId;
 use assent_ledger::json::Value;
+use assent_ledger::tree::Frontier;
 use proptest::prelude::*;
 use tempfile::TempDir;
 
@@ -98,6 +99,11 @@ fn a_record_that_cannot_be_compared_confirms_nothing() {
     let (archive, checkpoint) = (newer.path("archive"), older.path("checkpoint"));
     let both = ["--archive", text(&archive), "--known-checkpoint", text(&checkpoint)];
     expect(run(&newer.path("report"), &both), 0, &["known checkpoints agree at size 11"]);
+    let (stale, checkpoint, receipt) = (older.path("archive"), newer.path("checkpoint"), newer.path("receipt"));
+    let all = ["--archive", text(&stale), "--known-checkpoint", text(&checkpoint), "--receipt", text(&receipt)];
+    expect(run(&newer.path("report"), &all), 0, &["agree at size 15; 1 of 1 receipts confirmed"]);
+    expect(run(&older.path("report"), &all), 12, &["a copy that covers it"]);
+    expect(run(&stale, &["--as-of", "2000-01-01"]), 0, &[UNCONFIRMED]);
     expect(run(&newer.path("report"), &["--as-of", "1m"]), 2, &["add --archive"]);
     expect(run(&newer.path("report"), &["--archive", text(&archive), "--as-of", "2999-01-01"]), 12, &["was due by"]);
     expect(run(&newer.path("report"), &["--archive", text(&newer.path("export"))]), 2, &["no archive of"]);
@@ -146,7 +152,7 @@ fn an_export_is_checked_against_the_root_key() {
     let (lines, seqs) = (Vec::from_iter(genuine.lines()), history.ledger.seqs("acme", 0, 16));
     for (edited, code, cause) in [
         (genuine.replace(lines[seqs[1] as usize], ""), 12, "an entry of tenant acme before entry"),
-        (genuine.replace(lines[seqs[0] as usize], ""), 0, "acme: 2 entries, without its first 1"),
+        (genuine.replace(lines[seqs[0] as usize], ""), 12, "an entry of tenant acme before entry"),
         (genuine.replacen("example.note", "example.nope", 1), 10, "line 9 does not match"),
         (genuine.replace('\n', "\r\n"), 10, "line endings were converted"),
         (genuine.clone() + lines[7] + "\n", 12, "part of leaves"),
@@ -155,9 +161,35 @@ fn an_export_is_checked_against_the_root_key() {
         fs::write(export.join("entries.jsonl"), edited).unwrap();
         expect(run(&export, &[]), code, &[cause]);
     }
+    fs::write(export.join("entries.jsonl"), genuine.replace(lines[seqs[2] as usize], "")).unwrap();
+    expect(run(&export, &[]), 0, &["3 entries are only hashes", "whether a tenant's last entries"]);
+    expect(history.against("export", &history, "archive"), 12, &["later entries of tenant acme"]);
+    for (name, code, cause) in
+        [("summary.csv", 0, "1 added files"), ("Index.html", 2, "no page"), ("keys.jsonl", 10, "differs")]
+    {
+        fs::write(export.join(name), "added").unwrap();
+        expect(run(&export, &[]), code, &[name, cause]);
+    }
+}
+
+#[test]
+fn an_export_that_begins_later_is_verified_with_its_list_of_keys() {
+    let history = History::new(&["ab", "aba"], None);
+    let (export, mut tree) = (history.path("export"), Frontier::new());
+    history.ledger.leaves[..11].iter().for_each(|leaf| tree.append(leaf.hash));
+    let roots = tree.to_parts().1.iter().flat_map(|root| root.0);
+    fs::write(export.join("start"), Vec::from_iter(11u64.to_be_bytes().into_iter().chain(roots))).unwrap();
+    fs::write(export.join("leaves"), &fs::read(export.join("leaves")).unwrap()[11 * 32..]).unwrap();
+    let lines = fs::read_to_string(export.join("entries.jsonl")).unwrap();
+    fs::write(export.join("entries.jsonl"), String::from_iter(lines.split_inclusive('\n').skip(11))).unwrap();
+    expect(run(&export, &[]), 12, &["keys.jsonl"]);
     fs::write(export.join("keys.jsonl"), history.ledger.key_lines()).unwrap();
-    fs::write(export.join("summary.csv"), "").unwrap();
-    expect(run(&export, &[]), 0, &["1 added files are unverified", "summary.csv"]);
+    expect(
+        history.against("export", &History::new(&["ab"], None), "checkpoint"),
+        0,
+        &["acme: 2 entries, without its first 1"],
+    );
+    expect(history.against("export", &History::new(&["ab"], Some((0, 0))), "archive"), 11, &["different root"]);
 }
 
 proptest! {

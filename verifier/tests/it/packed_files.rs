@@ -145,6 +145,12 @@ fn an_archive_can_be_packed_and_cannot_vouch_for_files_beside_it() {
     fs::write(worm.join("index.html"), "").unwrap();
     let parts = ["; other files beside it are unverified", "unverified: index.html, assent.example_test/totals.csv"];
     expect(run(&worm, &["--root-key", &root_key().public().to_string()]), 0, &parts);
+    Sample::current("run").write(&dir.path().join("case"));
+    let mut builder = tar::Builder::new(fs::File::create(&packed).unwrap());
+    ["worm", "case"].iter().try_for_each(|name| builder.append_dir_all(name, dir.path().join(name))).unwrap();
+    builder.finish().unwrap();
+    expect(run(&packed, &[]), 2, &["both an archive and"]);
     Sample::current("run").write(&worm);
+    expect(run(dir.path(), &[]), 2, &["both an archive and"]);
     expect(run(&worm, &[]), 2, &["both an archive and"]);
 }

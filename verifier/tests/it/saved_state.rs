@@ -5,7 +5,7 @@ use std::fs;
 use assent_ledger::keys::{Role, cosigner_key_name};
 use tempfile::TempDir;
 
-use crate::support::aged::{AgedArchive, PAST};
+use crate::support::aged::{AgedArchive, DAY, PAST};
 use crate::support::command::{run, text};
 use crate::support::files::flip;
 use crate::support::ledger_builder::*;
@@ -118,6 +118,16 @@ fn the_state_is_bound_to_its_root_key_and_ledger_and_kept_outside_the_archive() 
     expect(run(w.dir.path(), &["--state", text(&w.spans[0].join("state"))]), 2, &["outside the archive"]);
     flip(&auditor.0.path().join("state"), 700);
     expect(auditor.verify(&w.dir, &[]), 2, &["damaged"]);
+}
+
+#[test]
+fn a_backdated_history_cannot_pass_off_the_saved_state_or_the_copy_as_expired() {
+    let (kept, auditor) = (AgedArchive::new(PAST + 100 * DAY).days(2, 2, 4).world, Auditor::new());
+    assert_eq!(auditor.verify(&kept.dir, &[]).0, 0);
+    let backdated = AgedArchive::new(PAST).days(10, 2, 4).world;
+    backdated.delete_spans(0..4);
+    expect(auditor.verify(&backdated.dir, &[]), 11, &["was cosigned after"]);
+    expect(run(backdated.dir.path(), &["--archive", text(kept.dir.path())]), 11, &["was cosigned after"]);
 }
 
 #[test]

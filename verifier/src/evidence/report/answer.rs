@@ -160,6 +160,7 @@ impl Verified {
         let assertion = |(index, result): (usize, &AssertionResult)| {
             let value = result.to_json();
             let value = if self.is_unchecked(index, result) { value.with("result", "not_checked") } else { value };
+            let value = value.with("outdated", self.outdated.get(index) == Some(&true));
             self.report
                 .stated
                 .get(index)
