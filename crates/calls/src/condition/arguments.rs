@@ -21,7 +21,8 @@ pub const NULL: &str = "null";
 pub enum Found<'a> {
     /// A value that is not null.
     Value(&'a RawValue),
-    /// Null, or nothing.
+    Null,
+    /// Nothing, or a null before the path's end.
     Absent,
 }
 
@@ -45,6 +46,10 @@ pub fn is_present(found: Found<'_>) -> Truth {
     matches!(found, Found::Value(_)).into()
 }
 
+pub fn exists(found: Found<'_>) -> Truth {
+    (!matches!(found, Found::Absent)).into()
+}
+
 /// Whether any value at a path passes a test.
 ///
 /// `args.amount` is a policy's spelling of `amount`, but a tool can also have an argument `args`. If a call has both, they must agree.
@@ -57,7 +62,7 @@ pub fn any<'a>(root: &'a RawValue, path: &[Step], reading: Reading, test: &dyn F
         Truth::Unknown(Cause::WrongType { path, found, .. }) if path == "args" => Some(*found),
         _ => None,
     };
-    match [0, 1].map(|depth| (at(depth, &is_present) != Truth::False).then(|| at(depth, test))) {
+    match [0, 1].map(|depth| (at(depth, &exists) != Truth::False).then(|| at(depth, test))) {
         [Some(nested), Some(own)] if nested != own && args_type(&nested).is_none() => {
             Truth::Unknown(Cause::DuplicateKey { path: describe(path) })
         }
@@ -72,7 +77,8 @@ fn descend<'a>(
     reading: Reading,
     test: &dyn Fn(Found<'a>) -> Truth,
 ) -> Truth {
-    let Some(value) = value.filter(|value| type_of(value) != NULL) else { return test(Found::Absent) };
+    let end = if value.is_some() && depth == path.len() { Found::Null } else { Found::Absent };
+    let Some(value) = value.filter(|value| type_of(value) != NULL) else { return test(end) };
     let Some(step) = path.get(depth) else { return test(Found::Value(value)) };
     let shown = |steps: usize| describe(path.get(..steps).unwrap_or_default());
     let (found, expected) = (type_of(value), if matches!(step, Step::Key(_)) { OBJECT } else { LIST });

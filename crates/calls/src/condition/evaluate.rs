@@ -6,7 +6,7 @@ use serde_json::value::RawValue;
 
 use super::arguments::{self, BOOLEAN, Found, LIST, NULL, NUMBER, OBJECT, TEXT, type_of};
 use super::decimal::Decimal;
-use super::syntax::{Expression, Literal, Path, Step, Test};
+use super::syntax::{Expression, Literal, Operator, Path, Step, Test, starts_with_args};
 use super::text::Reading;
 use super::truth::{Cause, Truth};
 
@@ -23,6 +23,11 @@ fn evaluate_under(expression: &Expression, root: &RawValue, reading: Reading, is
         Expression::Not(inner) => !evaluate_under(inner, root, reading, !is_negated),
         Expression::Test(path, test) => arguments::any(root, &path.0, reading, &|found| match found {
             Found::Absent => Truth::False,
+            // In a policy, a null exists and differs from every value.
+            Found::Null => {
+                let is_policy = reading == Reading::Policy && starts_with_args(&path.0);
+                (is_policy && matches!(test, Test::Has | Test::Compare(Operator::NotEqual, _))).into()
+            }
             Found::Value(value) => {
                 Operand { path, reading }.passes(value, test, is_negated).unwrap_or_else(Truth::Unknown)
             }
@@ -45,14 +50,14 @@ impl Operand<'_> {
             Test::Compare(operator, literal) => Ok(operator.accepts(compare(literal)?).into()),
             Test::In(literals) => Ok(any(literals.iter().map(|literal| compare(literal).map(Ordering::is_eq)))),
             Test::Includes(Literal::Text(key)) if type_of(value) == OBJECT => {
-                Ok(arguments::any(value, &[Step::Key(key.clone())], self.reading, &arguments::is_present))
+                Ok(arguments::any(value, &[Step::Key(key.clone())], self.reading, &arguments::exists))
             }
             Test::Includes(literal) if type_of(value) == LIST => {
                 Ok(arguments::any(value, &[Step::Each], self.reading, &|found| match found {
                     Found::Value(element) => {
                         any([self.compare(element, literal, "[*]").map(Ordering::is_eq)].into_iter())
                     }
-                    Found::Absent => Truth::False,
+                    Found::Null | Found::Absent => Truth::False,
                 }))
             }
             Test::Includes(_) => {

@@ -150,7 +150,7 @@ impl<'a> Parser<'a> {
             return self.value_first();
         }
         let mut path = self.path()?;
-        self.has_escapes = self.reading == Reading::Policy && starts_with_args(&path.0);
+        self.has_escapes &= starts_with_args(&path.0);
         let test = if self.rest.starts_with('(') { self.method(&mut path)? } else { self.test(&path)? };
         Ok(Expression::Test(path, test))
     }
@@ -229,6 +229,7 @@ impl<'a> Parser<'a> {
         } else {
             self.name()?
         };
+        self.has_escapes = self.reading == Reading::Policy && first == Step::Key("args".to_owned());
         let mut steps = vec![first];
         while steps.len() <= PATH_STEPS_MAX {
             if self.symbol(".") {
@@ -327,7 +328,10 @@ fn unescape(inner: &str) -> Option<(String, &str)> {
         match chars.next()? {
             '\'' => return Some((serde_json::from_str(&(json + "\"")).ok()?, chars.as_str())),
             '"' => json.push_str("\\\""),
-            '\\' => json.extend(chars.next().map(|c| if c == '\'' { c.to_string() } else { format!("\\{c}") })),
+            '\\' => match chars.next().filter(|c| "\\\"'/nrtu".contains(*c))? {
+                '\'' => json.push('\''),
+                c => json.extend(['\\', c]),
+            },
             c => json.push(c),
         }
     }

@@ -24,7 +24,7 @@ impl ArgumentPath {
                     selected.set(Some(value.get()));
                     Truth::True
                 }
-                Found::Absent => Truth::False,
+                Found::Null | Found::Absent => Truth::False,
             })
         };
         let result =

@@ -88,6 +88,13 @@ fn text_and_spelling_are_those_of_a_policy() {
         ),
         (r"args.a == 'C:\Win' and a = 'C:\Win'", r#"{"a": "C:\\Win"}"#, "true"),
         ("'Cookie' in args.headers && !('Host' in args.headers)", r#"{"headers": {"Cookie": "a"}}"#, "true"),
+        (
+            "'k' in args && has(args.k) && args.k != 1 && 'k' in args.h && not has k",
+            r#"{"k": null, "h": {"k": null}}"#,
+            "true",
+        ),
+        (r"args['a\tb'] == 1 && has(args['a\tb'])", r#"{"a\tb": 1}"#, "true"),
+        (r"args.a == 'C:\bin'", r#"{"a": "C:\\bin"}"#, "true"),
         ("args.n > 5", r#"{"args": {}, "n": 9}"#, "true"),
         ("args.n > 5", r#"{"args": {"n": 1}, "n": 9}"#, "`args.n` occurs more than once"),
         ("args.n.endsWith('1')", r#"{"n": 1}"#, "`args.n` is a number, not a string"),
