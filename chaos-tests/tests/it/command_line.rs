@@ -133,12 +133,23 @@ async fn a_fetched_copy_is_verified_and_never_overwritten(real: &RealCluster) {
         assert_eq!(fs::read(last.join(object)).unwrap(), other);
         fs::write(last.join(object), genuine).unwrap();
     }
-    // A copy that is longer than the storage, and one with other spans.
-    for (start, difference) in [(1_000_000, "but the copy at 2000000"), (1, "but the copy one from 1 to 2000000")] {
-        fs::create_dir(last.with_file_name(format!("{start:020}-{:020}", 2_000_000))).unwrap();
+    // A copy that is longer than the storage, one with other spans, and one with a later lineage. None gets its missing object.
+    fs::remove_file(last.join("map")).unwrap();
+    for (directory, start, end, difference) in [
+        ("spans.2", 1_000_000, 2_000_000, "but the copy at 2000000"),
+        ("spans.2", 1, 2_000_000, "but the copy one from 1 to 2000000"),
+        ("from-1/spans.2", 1, 2, "but the copy at 2 in"),
+    ] {
+        let span = last.ancestors().nth(2).unwrap().join(format!("{directory}/{start:020}-{end:020}"));
+        fs::create_dir_all(&span).unwrap();
         let refused = assent(real, &fetch).await;
-        assert!(refused.code == Some(1) && refused.err.contains(difference), "{refused:?}");
+        assert!(
+            refused.code == Some(1) && refused.err.contains(difference) && !last.join("map").exists(),
+            "{refused:?}"
+        );
+        fs::remove_dir(span).unwrap();
     }
+    done(real, &fetch).await;
 }
 
 async fn another_ledger_is_refused(real: &RealCluster) {

@@ -16,7 +16,7 @@ use clap::Args;
 use futures::{StreamExt, TryStreamExt};
 use serde_json::json;
 
-use super::kept::{self, KeptCopy};
+use super::kept::{KeptCopy, place};
 use super::{AT_ONCE, links, span_of};
 use crate::connection::context::Context;
 use crate::terminal::output::{CliError, cannot, counted, warn};
@@ -110,98 +110,74 @@ fn verifier(context: &Context, state: &Path, args: &FetchArgs) -> Result<Command
     Ok(command)
 }
 
-/// `ledger` is the directory of one ledger, or empty for all.
+/// `ledger` is the directory of one ledger, or empty for all. Nothing is downloaded until the whole listing agrees with the copy.
 async fn everything(storage: &Storage, ledger: &str, out: &Path) -> Result<Fetched, CliError> {
     links::keep_for(out, "everybody")?;
     let (began, kept) = (assent_storage::now(), KeptCopy::new(out));
-    let mut fetch = Fetch { storage, out, kept, last_shared: None, fetched: Fetched::default() };
+    let mut plan = Plan { kept, last_shared: BTreeMap::new(), new: Vec::new(), fetched: Fetched::default() };
     let (mut objects, mut span) = (storage.list(ledger, ""), Vec::<StoredObject>::new());
-    // By ledger, an object of its newest span. The spans that a restore lost are in an earlier lineage's directory.
-    let mut newest = BTreeMap::<String, ((u32, u64), String)>::new();
     while let Some(object) = objects.try_next().await? {
         if span.first().is_some_and(|first| span_of(&first.path) != span_of(&object.path)) {
-            fetch.span(&std::mem::take(&mut span)).await?;
+            plan.span(std::mem::take(&mut span))?;
         }
         let attested = object.path.rsplit('/').next().and_then(AttestationName::parse).map_or(0, |name| name.size.0);
-        if let Some((name, _)) = span_of(&object.path) {
-            let mut parts = object.path.split('/');
-            let known = newest.entry(parts.next().unwrap_or_default().to_owned()).or_default();
-            let lineage = parts.next().and_then(|part| part.strip_prefix("from-")?.parse().ok()).unwrap_or(0);
-            if known.0 < (lineage, name.end.0) {
-                *known = ((lineage, name.end.0), object.path.clone());
-            }
+        if span_of(&object.path).is_some() {
             span.push(object);
-        } else if attested <= fetch.fetched.size || object.written < began {
+        } else if attested <= plan.fetched.size || object.written < began {
             // The attestation of a span that came after the listing would make the copy look cut.
-            fetch.add(&[object]).await?;
+            plan.add(object)?;
         }
     }
-    fetch.span(&span).await?;
-    fetch.compare_last_shared().await?;
-    newest.values().try_for_each(|(_, object)| fetch.kept.check_end(object))?;
-    if newest.len() > 1 {
-        let names = Vec::from_iter(newest.into_keys()).join(", ");
+    plan.span(span)?;
+    let Plan { mut kept, last_shared, new, mut fetched } = plan;
+    for object in last_shared.values() {
+        kept.check_content(&object.path, &storage.read(object, Some(0..object.length)).await?)?;
+    }
+    let ledgers = kept.check_ends()?;
+    if ledgers.len() > 1 {
+        let names = ledgers.join(", ");
         warn(&format!(
             "note: the storage has several ledgers ({names}), and the size is the largest; select one with --origin"
         ));
     }
-    Ok(fetch.fetched)
+    let copies = futures::stream::iter(&new).map(|object| copy(storage, object, out));
+    let lengths: Vec<u64> = copies.buffered(AT_ONCE).try_collect().await?;
+    (fetched.objects, fetched.bytes) = (lengths.len() as u64, lengths.iter().sum());
+    Ok(fetched)
 }
 
-/// A fetch from the storage in progress.
-struct Fetch<'a> {
-    storage: &'a Storage,
-    out: &'a Path,
+/// The result of listing the storage.
+struct Plan {
     kept: KeptCopy,
-    /// The last checkpoint that both have, until it is compared.
-    last_shared: Option<StoredObject>,
+    /// By directory, the object that identifies the last span that both have.
+    last_shared: BTreeMap<String, StoredObject>,
+    new: Vec<StoredObject>,
     fetched: Fetched,
 }
 
-impl Fetch<'_> {
-    async fn compare_last_shared(&mut self) -> Result<(), CliError> {
-        let Some(object) = self.last_shared.take() else { return Ok(()) };
-        self.kept.check_content(&object.path, &self.storage.read(&object, Some(0..object.length)).await?)
-    }
-
-    async fn span(&mut self, objects: &[StoredObject]) -> Result<(), CliError> {
-        let Some((span, folder)) = objects.first().and_then(|first| span_of(&first.path)) else { return Ok(()) };
+impl Plan {
+    fn span(&mut self, objects: Vec<StoredObject>) -> Result<(), CliError> {
+        let Some(first) = objects.first().map(|first| first.path.clone()) else { return Ok(()) };
+        let Some(((span, folder), (_, directory))) = span_of(&first).zip(place(&first)) else { return Ok(()) };
+        self.kept.check_span(&first)?;
         if !objects.iter().any(|object| object.path.ends_with("/manifest")) {
             warn(&format!("{folder} was skipped: it has no manifest yet, or the manifest has expired"));
             return Ok(());
         }
         self.fetched.size = self.fetched.size.max(span.end.0);
-        objects.iter().take(1).try_for_each(|object| self.kept.check_span(&object.path))?;
-        let shared = objects.iter().find(|object| self.kept.has_checkpoint(&object.path));
-        let directory = |object: &StoredObject| kept::place(&object.path).map(|(_, directory)| directory.to_owned());
-        if shared.map(directory) != self.last_shared.as_ref().map(directory) {
-            self.compare_last_shared().await?;
-        }
-        self.add(objects).await?;
-        self.last_shared = shared.cloned();
-        Ok(())
+        let shared = objects.iter().find(|object| self.kept.identifies_span(&object.path));
+        self.last_shared.extend(shared.map(|object| (directory.to_owned(), object.clone())));
+        objects.into_iter().try_for_each(|object| self.add(object))
     }
 
-    async fn add(&mut self, objects: &[StoredObject]) -> Result<(), CliError> {
-        for object in objects.iter().filter(|object| object.covered) {
-            if self.fetched.covered < WARNINGS_MAX {
-                warn(&format!("{} was overwritten or deleted; fetching its first version", object.path));
-            }
-            self.fetched.covered += 1;
+    fn add(&mut self, object: StoredObject) -> Result<(), CliError> {
+        if object.covered && self.fetched.covered < WARNINGS_MAX {
+            warn(&format!("{} was overwritten or deleted; fetching its first version", object.path));
         }
-        objects.iter().try_for_each(|object| self.kept.check_length(&object.path, object.length))?;
-        let is_new = |object: &&StoredObject| match object.length {
-            0 => !self.out.join(&object.path).exists(),
-            _ => self.kept.length(&object.path).is_none(),
-        };
-        let new: Vec<_> = objects.iter().filter(is_new).collect();
-        if !new.is_empty() {
-            self.compare_last_shared().await?;
+        self.fetched.covered += u64::from(object.covered);
+        if self.kept.lacks(&object.path, object.length)? {
+            self.new.push(object);
         }
-        let copies = futures::stream::iter(new).map(|object| copy(self.storage, object, self.out));
-        let lengths: Vec<u64> = copies.buffer_unordered(AT_ONCE).try_collect().await?;
-        self.fetched.objects += lengths.len() as u64;
-        self.fetched.bytes += lengths.iter().sum::<u64>();
         Ok(())
     }
 }

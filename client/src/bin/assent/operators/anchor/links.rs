@@ -24,21 +24,21 @@ pub async fn fetch(context: &Context, tenant: String, out: &Path) -> Result<Fetc
     let client = context.client()?;
     let web = ClientBuilder::without_timeout().build_with(|builder| builder.read_timeout(SILENCE_MAX));
     let web = web.map_err(|error| CliError::Failed(error.to_string()))?;
-    let (mut fetched, mut kept, mut newest) = (Fetched::default(), KeptCopy::new(out), String::new());
+    let (mut fetched, mut kept) = (Fetched::default(), KeptCopy::new(out));
     loop {
         let request = v1::LinksRequest { tenant: tenant.clone(), after_size: fetched.size };
         let page = client.archive_links(request, context.deadline()).await?;
         if page.size <= fetched.size {
-            return kept.check_end(&newest).map(|()| fetched);
+            return kept.check_ends().map(|_| fetched);
         }
         keep_for(out, &format!("tenant {tenant}"))?;
         page.links.iter().try_for_each(|link| kept.check_span(&link.object))?;
-        let by_span = |link: &&v1::Link| place(&link.object).map(|(span, _)| span.end);
-        if let Some(link) = page.links.iter().filter(|link| kept.has_checkpoint(&link.object)).max_by_key(by_span) {
+        let by_span =
+            |link: &&v1::Link| place(&link.object).map(|(span, _)| (span.end, link.object.ends_with("/checkpoint")));
+        if let Some(link) = page.links.iter().filter(|link| kept.identifies_span(&link.object)).max_by_key(by_span) {
             let answer = get(&web, link).await?;
             kept.check_content(&link.object, &answer.bytes().await.map_err(unreadable)?)?;
         }
-        newest = page.links.iter().max_by_key(by_span).map_or(newest, |link| link.object.clone());
         let mut objects: BTreeMap<&str, Vec<&v1::Link>> = BTreeMap::new();
         for link in page.links.iter().filter(|link| !out.join(&link.object).exists()) {
             objects.entry(&link.object).or_default().push(link);
