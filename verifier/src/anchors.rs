@@ -101,6 +101,11 @@ impl Anchors {
         self.list.insert(self.list.partition_point(|other| other.size <= size), anchor);
     }
 
+    /// The files of those beyond a size.
+    pub fn after(&self, size: u64) -> Vec<String> {
+        self.list.iter().filter(|anchor| anchor.size > size).map(|anchor| anchor.path.display().to_string()).collect()
+    }
+
     /// The size and root of each one that the archive has.
     pub fn agreed(&self) -> impl Iterator<Item = (u64, Hash)> {
         self.list.iter().filter(|anchor| anchor.ours == Some(anchor.root)).map(|anchor| (anchor.size, anchor.root))

@@ -68,10 +68,15 @@ impl Walker<'_> {
     }
 
     /// The ends of all chains that the verified spans show.
-    pub(crate) fn known_heads(&self) -> BTreeMap<Hash, TenantMapLeaf> {
+    fn known_heads(&self) -> BTreeMap<Hash, TenantMapLeaf> {
         let read = self.state.tenants.iter();
         let read = read.map(|(id, tenant)| TenantMapLeaf { id: *id, count: tenant.head.count, last: tenant.head.last });
         self.folded.leaves().chain(read).map(|leaf| (leaf.id, leaf)).collect()
+    }
+
+    /// The hash of each tenant's last entry. In layout 1, a view does not show them all.
+    pub(crate) fn last_entries(&self) -> Option<BTreeSet<Hash>> {
+        (!self.folded.is_empty()).then(|| self.known_heads().into_values().map(|head| head.last).collect())
     }
 
     /// Whether a later base can belong to the verified history, as far as that shows without the entries between them.

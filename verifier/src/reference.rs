@@ -26,8 +26,7 @@ pub struct Reference {
     pub input: Input,
     /// The origin that selects the ledger in it, unless its directory was renamed.
     pub origin: Option<Origin>,
-    /// The files of known checkpoints and receipts.
-    records: Vec<PathBuf>,
+    receipts: Vec<PathBuf>,
 }
 
 /// The end of an archive's valid part.
@@ -41,6 +40,10 @@ pub struct End {
     pub probed: Option<Hash>,
     /// The hash of each tenant's last entry, if the archive shows them all.
     pub heads: Option<BTreeSet<Hash>>,
+    /// The same at the requested size.
+    pub probed_heads: Option<BTreeSet<Hash>>,
+    /// The files of the known checkpoints beyond the end.
+    later_checkpoints: Vec<String>,
     pub ledger: LedgerDir,
     /// The spans that were verified.
     spans: Vec<SpanFolder>,
@@ -64,24 +67,26 @@ impl Reference {
         {
             return Err(io::Error::other(format!("--archive {}: it contains no archive of {origin}", path.display())));
         }
-        Ok(Reference {
-            report,
-            end: end.flatten(),
-            input,
-            origin: options.origin,
-            records: [options.known_checkpoints, options.receipts].concat(),
-        })
+        Ok(Reference { report, end: end.flatten(), input, origin: options.origin, receipts: options.receipts })
+    }
+
+    /// Its extent, and what vouches for it other than checkpoints and receipts.
+    pub fn describe(&self) -> impl Iterator<Item = String> {
+        let coverage = &self.report.coverage;
+        let extent = self.end.iter().map(|end| format!("the archive up to size {}, time {}", end.size, end.sealed));
+        let parties = coverage.attested.iter().filter(|(_, attested)| attested.count > 0);
+        let as_of = coverage.as_of.map(|time| format!("no seal was overdue at {time}"));
+        extent.chain(as_of).chain(parties.map(|(party, _)| format!("{party} has attested the archive")))
     }
 
     /// The archive's decisive finding, if it is not valid. That a checkpoint or receipt is newer than the reader's copy is no defect.
     pub fn defect(&self) -> Option<Finding> {
         let is_newer = |finding: &Finding| {
-            let is_record =
-                |record: &PathBuf| finding.path.as_ref().is_some_and(|it| it.starts_with(&*record.to_string_lossy()));
+            let Some((end, path)) = self.end.as_ref().zip(finding.path.as_ref()) else { return false };
+            let is_receipt = self.receipts.iter().any(|file| path.starts_with(&format!("{}:", file.display())));
             let kinds = [Kind::TailCut, Kind::ReceiptNotSealed, Kind::AnchorUntrusted, Kind::ReceiptUntrusted];
             kinds.contains(&finding.kind)
-                && self.end.as_ref().is_some_and(|end| finding.seq >= end.size)
-                && self.records.iter().any(is_record)
+                && (end.later_checkpoints.contains(path) || (is_receipt && finding.seq >= end.size))
         };
         let finding = self.report.findings.iter().find(|it| it.kind.verdict() != Verdict::Valid && !is_newer(it))?;
         let place = finding.path.as_ref().map(|path| format!(" ({path})")).unwrap_or_default();
@@ -96,8 +101,7 @@ impl End {
         let (size, root, note) = walker.newest.as_ref().map(|it| (it.size().0, *it.root(), it.note().to_bytes()))?;
         let mut spans = layout::list_spans(walker.ledger).ok()?.0;
         // A span that failed may have changed the tenant map.
-        let has_heads = !walker.folded.is_empty() && spans.last().is_some_and(|last| last.span.end.0 == size);
-        let heads = has_heads.then(|| walker.known_heads().into_values().map(|head| head.last).collect());
+        let heads = walker.last_entries().filter(|_| spans.last().is_some_and(|last| last.span.end.0 == size));
         let is_skipped = |start: u64| walker.coverage.expired.gaps.iter().any(|gap| gap.contains(&start));
         spans.retain(|it| it.span.end.0 <= size && !is_skipped(it.span.start.0));
         let probed = walker.anchors.probes.get(&probe).copied().flatten();
@@ -108,6 +112,8 @@ impl End {
             sealed: walker.coverage.seal_time,
             probed,
             heads,
+            probed_heads: walker.probed_heads.clone(),
+            later_checkpoints: walker.anchors.after(size),
             ledger: walker.ledger.clone(),
             spans,
         })

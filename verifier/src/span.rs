@@ -380,6 +380,9 @@ impl Walker<'_> {
             }
             self.state.tenants.insert(id, tenant);
         }
+        if self.anchors.probes.contains_key(&span.end()) {
+            self.probed_heads = self.last_entries();
+        }
         self.cover(span, &content.counts, content.last_time, cosigners);
     }
 

@@ -71,6 +71,8 @@ pub(crate) struct Walker<'a> {
     pub key_changes: Vec<(String, Value)>,
     /// The checkpoint of the last verified span.
     pub newest: Option<VerifiedCheckpoint>,
+    /// The hash of each tenant's last entry at the size that the caller probes.
+    pub probed_heads: Option<BTreeSet<Hash>>,
     pub gaps: Vec<Gap>,
     pub retention: Retention,
     /// The span behind the one that is verified.
@@ -203,6 +205,7 @@ impl<'a> Walker<'a> {
             saved_at: 0,
             key_changes: Vec::new(),
             newest: None,
+            probed_heads: None,
             gaps: Vec::new(),
             retention: Retention::default(),
             next: None,

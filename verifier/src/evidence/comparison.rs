@@ -79,9 +79,9 @@ impl Comparison {
         self.archive.as_ref()?.end.as_ref()
     }
 
-    /// The hash of each tenant's last entry, if the archive ends at the same checkpoint.
+    /// The hash of each tenant's last entry, if the archive has the same checkpoint.
     pub fn heads(&self) -> Option<&BTreeSet<Hash>> {
-        self.end().filter(|end| end.root == self.checkpoint.root)?.heads.as_ref()
+        self.end().filter(|end| end.probed == Some(self.checkpoint.root))?.probed_heads.as_ref()
     }
 
     /// The sizes whose roots [`Comparison::root`] should get.
@@ -150,7 +150,10 @@ impl Comparison {
     }
 
     /// Call it once the entries are proven. `is_attested` is whether a party that the reader named has attested the checkpoint.
-    pub fn finish(self, keyring: &Keyring, is_attested: bool) -> Result<Confirmation, Failure> {
+    pub fn finish(mut self, keyring: &Keyring, is_attested: bool) -> Result<Confirmation, Failure> {
+        if let Some((size, sealed)) = self.end().map(|end| (end.size, end.sealed)) {
+            self.receipts.meet_end(size, sealed);
+        }
         let (mut sizes, mut findings) = self.anchors.finish_excerpt(keyring);
         let (seqs, more) = self.receipts.finish_excerpt(keyring).map_err(io::Error::other)?;
         findings.extend(more);
@@ -176,11 +179,7 @@ impl Comparison {
                 defect => findings.extend(defect),
             }
             let coverage = &archive.report.coverage;
-            parts.extend(
-                archive.end.as_ref().map(|end| format!("the archive up to size {archived}, time {}", end.sealed)),
-            );
-            parts.extend(coverage.as_of.map(|time| format!("no seal was overdue at {time}")));
-            parts.extend(coverage.attested.keys().map(|party| format!("{party} has attested the archive")));
+            parts.extend(archive.describe());
             sizes.extend(&coverage.anchors);
             sizes.sort_unstable();
             receipts.confirmed += coverage.receipts.confirmed;

@@ -203,7 +203,8 @@ fn describe(task: &Task, tally: &mut Tally) -> Result<Lines, Failure> {
         notes.extend((!pins.contains_key(tenant)).then(|| approvers::not_pinned(tenant)));
     }
     notes.extend((tally.hashes_only > 0 && heads.is_none()).then(|| {
-        "whether a tenant's last entries are among the hashes; that requires an --archive of the same size".to_owned()
+        "whether a tenant's last entries are among the hashes; that requires an --archive that covers the export"
+            .to_owned()
     }));
     notes.extend(
         (tally.unsealed > 0)

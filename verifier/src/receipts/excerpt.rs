@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use assent_ledger::endorse::Keyring;
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::Origin;
+use assent_ledger::ids::{Origin, Time};
 use assent_ledger::receipt::Receipt;
 
 use super::{Receipts, each_line, keep_first, unverified};
@@ -55,6 +55,12 @@ impl Receipts {
         }
     }
 
+    /// An entry beyond an archive's end cannot be older than its last seal.
+    pub fn meet_end(&mut self, size: u64, sealed: Time) {
+        let later = self.claims.iter_mut().filter(|claim| claim.seq >= size);
+        later.filter(|claim| claim.time.is_some_and(|time| time < sealed)).for_each(|claim| claim.found = Some(false));
+    }
+
     /// Compares an entry with its neighbours among the receipts. If any receipt of one history is out of order with it, a neighbour is.
     pub fn meet(&mut self, entry: &EntryView<'_>, hash: &Hash) {
         let (seq, tseq, claims) = (entry.seq.0, entry.tseq.0, &self.claims);
@@ -95,7 +101,10 @@ impl Receipts {
                         return Ok(());
                     }
                     Ok(_) => {
-                        let detail = format!("the signed receipt for entry {} contradicts the entries here", claim.seq);
+                        let detail = format!(
+                            "the signed receipt for entry {} contradicts the entries here, or the archive",
+                            claim.seq
+                        );
                         Finding::new(Kind::ReceiptContradicts, claim.seq, detail)
                     }
                 };

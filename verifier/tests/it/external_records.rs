@@ -111,6 +111,18 @@ fn a_record_that_cannot_be_compared_confirms_nothing() {
 }
 
 #[test]
+fn a_receipt_exposes_an_archive_that_was_rolled_back_after_the_report() {
+    let (reported, lost) = (History::new(&["ab"], None), History::new(&["ab", "bbbbba"], None));
+    let archive = History::new(&["ab", "b"], Some((1, 5_000_000))).dir;
+    let (archive, receipt) = (archive.path().join("archive"), lost.path("receipt"));
+    expect(
+        run(&reported.path("report"), &["--archive", text(&archive), "--receipt", text(&receipt)]),
+        11,
+        &["the signed receipt"],
+    );
+}
+
+#[test]
 fn a_forged_record_is_no_proof_of_a_fork() {
     let (kept, forked) = (History::new(&["ab", "ba"], None), History::new(&["ab", "ba"], Some((1, 0))));
     let receipt = fs::read_to_string(forked.path("receipt")).unwrap();
@@ -121,6 +133,9 @@ fn a_forged_record_is_no_proof_of_a_fork() {
     for (kind, record) in KINDS.into_iter().flat_map(|kind| [(kind, "receipt"), (kind, "checkpoint")]) {
         expect(kept.against(kind, &forked, record), 14, &["does not verify"]);
     }
+    let (archive, checkpoint) = (kept.path("archive"), forked.path("checkpoint"));
+    let both = ["--archive", text(&archive), "--known-checkpoint", text(&checkpoint)];
+    expect(run(&History::new(&["ab"], None).path("report"), &both), 14, &["does not verify"]);
 }
 
 #[test]
@@ -163,7 +178,11 @@ fn an_export_is_checked_against_the_root_key() {
     }
     fs::write(export.join("entries.jsonl"), genuine.replace(lines[seqs[2] as usize], "")).unwrap();
     expect(run(&export, &[]), 0, &["3 entries are only hashes", "whether a tenant's last entries"]);
-    expect(history.against("export", &history, "archive"), 12, &["later entries of tenant acme"]);
+    expect(
+        history.against("export", &History::new(&["ab", "aba", "a"], None), "archive"),
+        12,
+        &["later entries of tenant acme"],
+    );
     for (name, code, cause) in
         [("summary.csv", 0, "1 added files"), ("Index.html", 2, "no page"), ("keys.jsonl", 10, "differs")]
     {
