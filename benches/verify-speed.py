@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Times `assent-verify` beside plain SHA-256 of the same files, by turns and on one core:
 
-    verify-speed.py ARCHIVE ROOT_KEY PROGRAMS
+    verify-speed.py ARCHIVE ROOT_KEY PROGRAMS [OTHER_PROGRAMS]
 
-Then compares its memory with that for the first tenth of the archive. Needs GNU time.
+Then compares its memory with that for the first tenth of the archive. Before that, on all cores, it times a full verification beside one
+that resumes before the last hundredth, and beside another build's. Needs GNU time.
 """
 
 import hashlib
@@ -38,11 +39,42 @@ def hash_all(files: list[Path]) -> float:
     return time.process_time() - began
 
 
+def elapsed(programs: str, archive: Path, *options: str) -> float:
+    began = time.perf_counter()
+    command = [f"{programs}/assent-verify", str(archive), "--root-key", sys.argv[2], *options]
+    subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+    return time.perf_counter() - began
+
+
+def on_all_cores(archive: Path, scratch: Path) -> None:
+    spans = sorted(archive.glob("*/spans*/*"))
+    size = int(spans[-1].name.partition("-")[2])
+    earlier = [span for span in spans if int(span.name.partition("-")[2]) * 1.01 <= size]
+    for span in earlier:
+        shutil.copytree(span, scratch / "part" / span.relative_to(archive), copy_function=os.link)
+    elapsed(sys.argv[3], scratch / "part", f"--state={scratch}/saved")
+    ratios: dict[str, list[float]] = {}
+    for _ in range(ROUNDS):
+        shutil.copy(scratch / "saved", scratch / "state")
+        full = elapsed(sys.argv[3], archive)
+        times = {"resumed": elapsed(sys.argv[3], archive, f"--state={scratch}/state")}
+        times.update({other: elapsed(other, archive) for other in sys.argv[4:]})
+        for name, seconds in times.items():
+            ratios.setdefault(name, []).append(seconds / full)
+    print(
+        f"{len(os.sched_getaffinity(0))} cores; {len(spans) - len(earlier)} of {len(spans)} spans follow the saved state"
+    )
+    for name, found in ratios.items():
+        print(f"{name}: {statistics.median(found):.3f} times the full time ({min(found):.3f} to {max(found):.3f})")
+
+
 def main() -> None:
-    if len(sys.argv) != 4:
+    if len(sys.argv) not in (4, 5):
         raise SystemExit(__doc__)
-    os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
     archive = Path(sys.argv[1])
+    with tempfile.TemporaryDirectory(dir=archive.parent) as scratch:
+        on_all_cores(archive, Path(scratch))
+    os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
     files = [path for path in archive.rglob("*") if path.is_file()]
     entries, _, memory = verify(archive)
     rounds = [(verify(archive)[1], hash_all(files)) for _ in range(ROUNDS)]
