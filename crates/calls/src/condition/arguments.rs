@@ -46,7 +46,7 @@ pub fn is_present(found: Found<'_>) -> Truth {
     matches!(found, Found::Value(_)).into()
 }
 
-pub fn exists(found: Found<'_>) -> Truth {
+fn exists(found: Found<'_>) -> Truth {
     (!matches!(found, Found::Absent)).into()
 }
 

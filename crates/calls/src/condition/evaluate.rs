@@ -23,11 +23,9 @@ fn evaluate_under(expression: &Expression, root: &RawValue, reading: Reading, is
         Expression::Not(inner) => !evaluate_under(inner, root, reading, !is_negated),
         Expression::Test(path, test) => arguments::any(root, &path.0, reading, &|found| match found {
             Found::Absent => Truth::False,
-            // In a policy, a null exists and differs from every value.
-            Found::Null => {
-                let is_policy = reading == Reading::Policy && starts_with_args(&path.0);
-                (is_policy && matches!(test, Test::Has | Test::Compare(Operator::NotEqual, _))).into()
-            }
+            Found::Null if reading == Reading::Literal || !starts_with_args(&path.0) => Truth::False,
+            Found::Null if matches!(test, Test::Has | Test::Compare(Operator::NotEqual, _)) => undecided_null(path),
+            Found::Null => Truth::False,
             Found::Value(value) => {
                 Operand { path, reading }.passes(value, test, is_negated).unwrap_or_else(Truth::Unknown)
             }
@@ -50,7 +48,10 @@ impl Operand<'_> {
             Test::Compare(operator, literal) => Ok(operator.accepts(compare(literal)?).into()),
             Test::In(literals) => Ok(any(literals.iter().map(|literal| compare(literal).map(Ordering::is_eq)))),
             Test::Includes(Literal::Text(key)) if type_of(value) == OBJECT => {
-                Ok(arguments::any(value, &[Step::Key(key.clone())], self.reading, &arguments::exists))
+                Ok(arguments::any(value, &[Step::Key(key.clone())], self.reading, &|found| match found {
+                    Found::Null => undecided_null(&Path([&self.path.0[..], &[Step::Key(key.clone())]].concat())),
+                    other => arguments::is_present(other),
+                }))
             }
             Test::Includes(literal) if type_of(value) == LIST => {
                 Ok(arguments::any(value, &[Step::Each], self.reading, &|found| match found {
@@ -122,6 +123,11 @@ impl Operand<'_> {
         let text: String = serde_json::from_str(value.get()).map_err(|_| Cause::NotJson)?;
         Ok(self.reading.text(&text).into_owned())
     }
+}
+
+/// In a policy, the tool's declaration decides whether a null argument exists.
+fn undecided_null(path: &Path) -> Truth {
+    Truth::Unknown(Cause::WrongType { path: path.to_string(), found: NULL, expected: "a value" })
 }
 
 fn any(results: impl Iterator<Item = Result<bool, Cause>>) -> Truth {
