@@ -202,10 +202,13 @@ fn describe(task: &Task, tally: &mut Tally) -> Result<Lines, Failure> {
         lines.extend(summary.anchors.iter().map(|anchor| ("approver key", approvers::describe(tenant, anchor))));
         notes.extend((!pins.contains_key(tenant)).then(|| approvers::not_pinned(tenant)));
     }
-    notes.extend((tally.hashes_only > 0 && heads.is_none()).then(|| {
-        "whether a tenant's last entries are among the hashes; that requires an --archive that covers the export"
-            .to_owned()
-    }));
+    let hidden = match heads {
+        Some(_) => "the entries that are only hashes, which include all of any tenant that is not listed above",
+        None => {
+            "whether a tenant's last entries are among the hashes; that requires an --archive that covers the export"
+        }
+    };
+    notes.extend((tally.hashes_only > 0).then(|| hidden.to_owned()));
     notes.extend(
         (tally.unsealed > 0)
             .then(|| format!("the last {} lines of {LINES}, which follow the checkpoint", tally.unsealed)),
