@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use assent_ledger::token::TokenError;
 use assent_requests::{NamedCall, call_hash};
 use assent_sdk::guard::{CallRequest, Outcome, Permit, Reader, Rejection, Scope, policy_name};
-use assent_sdk::{json, v1};
+use assent_sdk::{json, told, v1};
 use assent_telemetry::call;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -139,10 +139,7 @@ impl Enforcer {
         trail: &mut Trail,
     ) -> Result<Permit, Rejection> {
         let Some(tool) = self.tools.get(&request.tool) else {
-            let name: String = request.tool.chars().take(200).collect();
-            return Err(Rejection::Refused(format!(
-                "This gateway has no tool {name}. Nothing ran and nothing was recorded."
-            )));
+            return Err(Box::pin(deny_unknown(ledger, scope, &request, basis, trail)).await);
         };
         // The kernel denies arguments that cannot be parsed, and that leaves a record.
         let normalized = match Arguments::parse(&request.arguments) {
@@ -260,4 +257,25 @@ fn with_argument(arguments: &str, name: &str, value: &str) -> String {
         format!("{}:{text}", json::quoted(&member))
     });
     format!("{{{}}}", members.collect::<Vec<_>>().join(","))
+}
+
+/// Records the call of a tool that the gateway lacks as a denial.
+async fn deny_unknown(
+    ledger: &TracedLedger,
+    scope: &Scope,
+    request: &CallRequest,
+    basis: &Basis,
+    trail: &mut Trail,
+) -> Rejection {
+    let name: String = request.tool.chars().take(200).collect();
+    let trace_id = if let Basis::Claims(claims) = basis { claims.trace_id.as_str() } else { "" };
+    match ledger.guard().deny_unavailable(scope, request, trace_id).await {
+        Ok(decision) if decision.enforced() == v1::Verdict::Deny => {
+            let message = format!("This gateway has no tool {name}. {}", told::denied(&decision));
+            trail.decision = Some(decision.response);
+            Rejection::Denied(message)
+        }
+        // A retry cannot help, so the ledger's failure is not the agent's concern.
+        _ => Rejection::Refused(format!("This gateway has no tool {name}. Nothing ran.")),
+    }
 }

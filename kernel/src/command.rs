@@ -1,5 +1,6 @@
 //! Commands: what the leader commits and every replica decides. Their fields are what a caller asked for, never what was decided.
 
+mod application;
 mod approval;
 mod batch;
 mod body;
@@ -16,6 +17,7 @@ mod message;
 mod path_roots;
 mod payload_reads;
 mod quota;
+mod refused_requests;
 mod retention;
 mod rows;
 mod run;
@@ -30,6 +32,7 @@ pub use crate::terms::role::Role;
 pub use crate::terms::signal::Signals;
 pub use crate::terms::target::{KillTarget, SignalScope};
 pub use crate::terms::tenant::TenantSettings;
+pub use application::NewEvent;
 pub use approval::{ApprovalAction, ApprovalCommand, QuestionAnswer, split_condition};
 pub use batch::Batch;
 pub use body::{AnchoredSpan, CommandBody, CosignedSpan, Genesis, NewCredential, NewTenant, OfferedSource, RunRequest};
@@ -47,6 +50,7 @@ pub use memory::{
 pub use message::{AgentKeyRotation, AgentMessage, MessageCommand, NewAgentKey};
 pub use payload_reads::PayloadReadCount;
 pub use quota::QuotaCommand;
+pub use refused_requests::RefusalCount;
 pub use retention::RetentionCommand;
 pub use run::RunCommand;
 pub use signal::ReportSignal;

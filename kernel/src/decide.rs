@@ -4,6 +4,7 @@
 //! found when it accepted it: that was advice, this is what happens.
 
 mod acting;
+mod application;
 mod approvals;
 mod budgets;
 mod call;
@@ -51,6 +52,8 @@ use crate::value::Object;
 use crate::{idempotency, rules};
 
 pub use crate::classes::signed_days;
+pub(crate) use application::event_key;
+pub use application::event_payloads;
 pub(crate) use approvals::policy_hash;
 pub use approvals::{
     DecisionState, caller_roles, counting_votes, decision_state, denial_after_vote, grant_deadline, has_agreed,
@@ -133,7 +136,9 @@ pub(crate) fn prepare_checked(state: &impl StateRead, command: &Command) -> Resu
     }
     let tenant = &command.caller.tenant;
     Ok(match row {
-        None => Novelty::New,
+        None => {
+            application::redelivered(state, command, now).map_or(Novelty::New, |row| Novelty::Repeat(Box::new(row)))
+        }
         Some(row) if approvals::starts(&Context::new(state, command, now), &row) => Novelty::Start,
         Some(row) => {
             Novelty::Repeat(Box::new(approvals::current(state, tenant, with_conditions(state, tenant, row), now)))
@@ -195,6 +200,8 @@ pub(crate) fn decide_read(
         CommandBody::Identity(asked) => issuers::decide(&ctx, asked),
         CommandBody::Retention(asked) => retention::decide(&ctx, asked).map(|event| vec![event]),
         CommandBody::Quota(asked) => quotas::decide(&ctx, asked).map(|event| vec![event]),
+        CommandBody::RecordEvent(event) => application::record(&ctx, event),
+        CommandBody::RecordRefusedRequests(count) => control::record_refusals(&ctx, count),
         CommandBody::Tick => tick::tick(&ctx),
     }?;
     Ok(Decision::Events(events))

@@ -1,5 +1,6 @@
 //! Events: what a decision records. Each has a typed body with one JSON form, and whose event it is, in whose run.
 
+mod application;
 mod approval;
 mod archive;
 mod bodies;
@@ -22,6 +23,7 @@ mod person;
 mod plain;
 mod quota;
 mod recovery;
+mod refused_requests;
 mod retention;
 mod run;
 mod signal;
@@ -31,6 +33,7 @@ pub use crate::terms::approval::{Binding, VoidReason};
 pub use crate::terms::execution::{Obligation, Reservation};
 pub use crate::terms::memory::MemoryOp;
 pub use crate::terms::run::{ModeTrigger, RunCloseReason, StepKind};
+pub use application::ApplicationEvent;
 pub use approval::{ApprovalExpired, ApprovalRequested, ApprovalVoid, HitlDecision, QuestionAnswered};
 pub use archive::{RetentionSet, StorageChecked};
 pub use assent_ledger::seal::BodyError;
@@ -53,15 +56,16 @@ pub use memory::{MemoryAccess, MemoryAsked, MemoryValue};
 pub use message::{AgentKeyRegistered, AgentKeyRotated, AgentMessageChecked};
 pub use orchestration::OrchestrationAdjusted;
 pub use payload::{
-    ACCUMULATE_ROLE, ANSWER_ROLE, BUNDLE_ROLE, CONDITIONS_ROLE, CONSTRAINTS_ROLE, CONTEXT_ROLE, DETAIL_ROLE,
-    END_USER_ROLE, ENVELOPE_ROLE, FACTS_ROLE, INPUT_ROLE, ITEMS_ROLE, JUSTIFICATION_ROLE, KEY_ROLE, MESSAGE_ROLE,
-    MODIFIED_ROLE, NAME_ROLE, OUTPUT_REDACTED_ROLE, OUTPUT_ROLE, PAYLOAD_ROLES, PayloadIntent, QUERY_ROLE,
-    QUESTION_ROLE, REFUSAL_ROLE, REPLACEMENT_ROLE, SALT_ROLE, STEP_ROLE, VALUE_ROLE,
+    ACCUMULATE_ROLE, ANSWER_ROLE, ATTRIBUTES_ROLE, BUNDLE_ROLE, CONDITIONS_ROLE, CONSTRAINTS_ROLE, CONTEXT_ROLE,
+    DATA_ROLE, DETAIL_ROLE, END_USER_ROLE, ENVELOPE_ROLE, FACTS_ROLE, INPUT_ROLE, ITEMS_ROLE, JUSTIFICATION_ROLE,
+    KEY_ROLE, MESSAGE_ROLE, MODIFIED_ROLE, NAME_ROLE, OUTPUT_REDACTED_ROLE, OUTPUT_ROLE, PAYLOAD_ROLES, PayloadIntent,
+    QUERY_ROLE, QUESTION_ROLE, REFUSAL_ROLE, REPLACEMENT_ROLE, SALT_ROLE, STEP_ROLE, VALUE_ROLE,
 };
 pub use payload_reads::PayloadsRead;
 pub use person::{OwnerSet, PersonLinked, PersonNamed, PersonUnlinked, RolesEnded};
 pub use quota::{QuotaExceeded, QuotasSet};
 pub use recovery::{EntriesLost, LedgerRestored, OperatorRecovered};
+pub use refused_requests::RequestsRefused;
 pub use retention::{HoldPlaced, HoldReleased, RetentionConfigured, RetentionEnded, TenantOffboarded, TenantSwept};
 pub use run::{RunModeChanged, RunStep, TaintAttached};
 pub use signal::SignalReported;
@@ -222,6 +226,7 @@ event_bodies! {
         PersonNamed(PersonNamed),
         OwnerSet(OwnerSet),
         RolesEnded(RolesEnded),
+        RequestsRefused(RequestsRefused),
     }
     others {
         LedgerCreated(LedgerCreated),
@@ -261,6 +266,7 @@ event_bodies! {
         SignatureDemandSet(SignatureDemandSet),
         VoteSigned(VoteSigned),
         QuestionAnswered(QuestionAnswered),
+        ApplicationEvent(ApplicationEvent),
     }
 }
 

@@ -46,7 +46,8 @@ pub(crate) use standing::of_approval as standing_of;
 use assent_ledger::ids::TenantId;
 
 use crate::command::KillTarget;
-use crate::event::{Event, EventBody, PayloadErased, PolicyDecision, plain_events};
+use crate::decide::event_key;
+use crate::event::{ApplicationEvent, Event, EventBody, PayloadErased, PolicyDecision, plain_events};
 use crate::state::keys::CallDigest;
 use crate::state::{Record, StateKey, StateWrite};
 
@@ -108,6 +109,7 @@ pub(crate) fn evolve_read(state: &mut impl StateWrite, at: &EntryFacts, event: &
         EventBody::RunStep(body) => run::step(state, at, event, body),
         EventBody::OrchestrationAdjusted(body) => orchestration::adjusted(state, at, event, body),
         EventBody::ExpirySwept(body) => expiry::swept(state, at, body),
+        EventBody::ApplicationEvent(body) => application_event(state, at, event, body),
         // `advance` has done what these change.
         EventBody::BaseMarked(_)
         | EventBody::SpanSealed(_)
@@ -120,6 +122,13 @@ pub(crate) fn evolve_read(state: &mut impl StateWrite, at: &EntryFacts, event: &
     }
     if matches!(&event.body, EventBody::KernelActivated(body) if body.previous < 13 && body.version >= 13) {
         people::index_all(state);
+    }
+}
+
+/// Remembers an application event's id, if it has one.
+fn application_event(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &ApplicationEvent) {
+    if let (Some(recorder), Some(id)) = (&event.actor, &body.id) {
+        execution::remember_effect(state, at, event_key(&event.tenant, recorder, body.source.as_deref(), id));
     }
 }
 

@@ -160,7 +160,7 @@ pub const EXPIRY_EMPTY_MINUTES_MAX: u64 = 24 * 60;
 pub const REGO_UNITS_PER_SECOND: u64 = 1_000_000;
 /// Most units of Rego that a tenant may run at once.
 pub const REGO_UNITS_AT_ONCE: u64 = 500_000;
-/// How long an effect's key is remembered, in microseconds.
+/// How long an effect's key or an application event's id is remembered, in microseconds.
 pub const EFFECT_KEY_MICROS: u64 = 24 * 3_600 * 1_000_000;
 /// How long an allowed call can be redeemed, in microseconds.
 pub const TOKEN_MICROS: u64 = 60 * 1_000_000;
@@ -180,6 +180,8 @@ pub(crate) const WAITING_CALLS_MAX: usize = 1_000;
 pub(crate) const INDEXED_APPROVALS_MAX: usize = 2 * WAITING_CALLS_MAX;
 /// Longest name of an end user, in bytes.
 pub const END_USER_BYTES_MAX: usize = 256;
+/// Longest actor, target, source or id of an application event, in bytes.
+pub const EVENT_FIELD_BYTES_MAX: usize = 512;
 /// How long a suspended call can be resumed, in microseconds.
 pub const SUSPENSION_MICROS: u64 = 24 * 3_600 * 1_000_000;
 /// How often one call can be suspended.

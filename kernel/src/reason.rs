@@ -68,7 +68,7 @@ reason_codes! {
     RunRestricted = 133, "RUN_RESTRICTED", "the run is restricted to reading and the call is not read-only";
     RunNotOpened = 134, "RUN_NOT_OPENED", "the tenant requires explicitly opened runs, and the call does not name one";
     NoActiveBundle = 140, "NO_ACTIVE_BUNDLE", "no policy bundle is active for this tenant and environment";
-    UnknownTool = 150, "UNKNOWN_TOOL", "the active bundle does not declare this tool";
+    UnknownTool = 150, "UNKNOWN_TOOL", "the active bundle does not declare this tool, or the gateway does not have it";
     ToolPinMismatch = 151, "TOOL_PIN_MISMATCH", "the tool's declaration differs from the one that the bundle pins";
     InputsNotJson = 160, "INPUTS_NOT_JSON", "the inputs are not a single strict JSON object";
     ArgumentsInvalid = 161, "ARGUMENTS_INVALID", "the arguments do not match the tool's declared inputs";

@@ -3,6 +3,7 @@
 
 mod admission;
 mod anchor_outage;
+mod application_events;
 mod apply;
 mod base_state;
 mod batching;

@@ -32,15 +32,15 @@ rules:
   - {id: read, match: {tool: crm.read}, decision: allow}
 ";
 
-fn deadline() -> Deadline {
+pub fn deadline() -> Deadline {
     Deadline::after(CALL_MAX)
 }
 
-fn token(name: &str) -> String {
+pub fn token(name: &str) -> String {
     sha256(&[name.as_bytes()]).to_string()
 }
 
-async fn issue(real: &RealCluster, tenant: &str, (name, role, subject): (&str, &str, &str)) -> Client {
+pub async fn issue(real: &RealCluster, tenant: &str, (name, role, subject): (&str, &str, &str)) -> Client {
     let request = v1::RegisterCredentialRequest {
         tenant: tenant.into(),
         name: name.into(),
@@ -54,7 +54,7 @@ async fn issue(real: &RealCluster, tenant: &str, (name, role, subject): (&str, &
     operator.with_token(&token(name), Some(tenant.into())).unwrap()
 }
 
-async fn entries(client: &Client, kind: &str) -> Vec<Entry> {
+pub async fn entries(client: &Client, kind: &str) -> Vec<Entry> {
     let request = v1::EntriesRequest { tenant: TENANT.into(), r#type: kind.into(), ..Default::default() };
     let (mut entries, mut all) = (client.entries(request, deadline()).await.unwrap(), Vec::new());
     while let Some(record) = entries.next().await.unwrap() {

@@ -93,6 +93,10 @@ impl Credential {
                 "this credential is an automated reviewer's, and the console is for people; sign in with your own";
             return Err(ClientError::Refused { code: "FORBIDDEN".to_owned(), message: message.to_owned() });
         }
+        if role == "recorder" {
+            let message = "this credential may only record events; sign in with your own";
+            return Err(ClientError::Refused { code: "FORBIDDEN".to_owned(), message: message.to_owned() });
+        }
         let known: Result<Role, Error> = Role::deserialize(role.as_str().into_deserializer());
         let role = known.map_err(|_| ClientError::Protocol(format!("unknown role {role:?}; upgrade the console")))?;
         let (tenant, subject) = ((tenant != SYSTEM_TENANT).then_some(tenant), (!subject.is_empty()).then_some(subject));

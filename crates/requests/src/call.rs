@@ -85,6 +85,9 @@ fn context(context: v1::CallContext) -> Result<CallContext, Malformed> {
     if read.path_roots().next().is_some() {
         return Err(wrong("context.fulfils", "lists a path root", "names of obligations"));
     }
+    if context.tool_unavailable {
+        read.set_tool_unavailable();
+    }
     context.path_roots.iter().for_each(|root| read.add_path_root(root));
     Ok(read)
 }

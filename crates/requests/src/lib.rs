@@ -6,12 +6,14 @@
 mod call;
 mod control;
 mod envelope;
+mod events;
 mod execution;
 pub mod field;
 mod grants;
 mod identity;
 mod memory;
 mod messages;
+mod object;
 mod quotas;
 mod registry;
 mod retention;
@@ -21,6 +23,7 @@ mod signing;
 mod token;
 
 pub use envelope::{ToolRequestEnvelope, differing_claim};
+pub use events::event_commands;
 pub use execution::{RedeemEvaluated, decisions_seq};
 pub use identity::{issuer_message, issuer_message_with};
 pub use quotas::quota_infos;

@@ -58,7 +58,7 @@ impl Ask for v1::RegisterCredentialRequest {
 
 /// A role that a credential can have.
 pub fn role(text: &str) -> Result<Role, Malformed> {
-    let right = "agent, tenant-admin, approver, auditor, monitor, reporter, reviewer or operator";
+    let right = "agent, tenant-admin, approver, auditor, monitor, recorder, reporter, reviewer or operator";
     let wrong = || wrong("role", format_args!("is {}", shown(text)), right);
     // The nodes' own commands never come over this wire.
     Role::from_name(text).filter(|role| *role != Role::Node).ok_or_else(wrong)

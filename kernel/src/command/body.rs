@@ -4,6 +4,7 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::{TenantId, TreeSize};
 use assent_ledger::seal::{KeyEndorsed, KeyRetired, LedgerCreated, SealReason, SpanAnchored, SpanCosigned};
 
+use super::application::NewEvent;
 use super::approval::{ApprovalAction, ApprovalCommand, QuestionAnswer};
 use super::call::Evaluate;
 use super::control::ControlCommand;
@@ -16,6 +17,7 @@ use super::memory::MemoryCommand;
 use super::message::MessageCommand;
 use super::payload_reads::PayloadReadCount;
 use super::quota::QuotaCommand;
+use super::refused_requests::RefusalCount;
 use super::retention::RetentionCommand;
 use super::rows::commands;
 use super::run::RunCommand;
@@ -100,6 +102,10 @@ commands! {
         39 "tick" [Node] Tick;
         /// Answers an approver's question about a waiting call.
         69 "answer-question" since 13 [Agent] AnswerQuestion(Box<QuestionAnswer>);
+        /// Records an application event in the caller's tenant.
+        81 "record-event" since 13 [Recorder, TenantAdmin] RecordEvent(Box<NewEvent>);
+        /// Records how many requests of a credential a node refused.
+        82 "record-refused-requests" since 13 [Node] RecordRefusedRequests(Box<RefusalCount>);
     }
     areas {
         /// Sets a switch or a setting, erases a payload, changes the kernel's version.
@@ -264,9 +270,10 @@ impl CommandBody {
             CommandBody::Evaluate(call) if call.context.conversation != Conversation::default() => {
                 return Conversation::SINCE;
             }
+            CommandBody::Evaluate(call) if call.context.is_tool_unavailable() => return 13,
             CommandBody::Execution(asked) if asked.outcome() == Some(Completion::Suspended) => return 13,
             CommandBody::Run(asked) if asked.records_user_input() => return 13,
-            CommandBody::RegisterCredential(new) if new.role == Role::Reviewer => return 13,
+            CommandBody::RegisterCredential(new) if new.role.needs_version_13() => return 13,
             CommandBody::Identity(asked) if asked.needs_version_13() => return 13,
             _ => {}
         }
@@ -300,9 +307,10 @@ impl CommandBody {
         Some(count)
     }
 
-    /// Whether this command records a node's count of payload reads or of quota refusals. Deciding it twice would count twice.
+    /// Whether this command records a node's count of payload reads or of refusals. Deciding it twice would count twice.
     pub fn is_node_count(&self) -> bool {
         self.payload_reads().is_some()
+            || matches!(self, CommandBody::RecordRefusedRequests(_))
             || matches!(self, CommandBody::Quota(command) if matches!(**command, QuotaCommand::RecordRefusals { .. }))
     }
 

@@ -10,13 +10,15 @@ use assent_ledger::seal::{KeyEndorsed, KeyRetired, LedgerCreated, SealReason, Sp
 
 use crate::codec::{Bytes, CodecError, Form, List, Pair, Plain, Reader, Text, Writer};
 use crate::limits::{
-    BUNDLE_BYTES_MAX, END_USER_BYTES_MAX, INPUTS_BYTES_MAX, JUSTIFICATION_BYTES_MAX, NAME_BYTES_MAX, PAYLOAD_BYTES_MAX,
-    REFUSAL_MESSAGE_BYTES_MAX, RETENTION_DAYS_MAX, SUBJECT_BYTES_MAX, TEXT_BYTES_MAX,
+    BUNDLE_BYTES_MAX, END_USER_BYTES_MAX, EVENT_FIELD_BYTES_MAX, INPUTS_BYTES_MAX, JUSTIFICATION_BYTES_MAX,
+    NAME_BYTES_MAX, PAYLOAD_BYTES_MAX, REFUSAL_MESSAGE_BYTES_MAX, RETENTION_DAYS_MAX, SUBJECT_BYTES_MAX,
+    TEXT_BYTES_MAX,
 };
 use crate::refusal::Refusal;
 use crate::taint::TaintLabel;
 use crate::terms::ByName;
 use crate::terms::archive::WriteOnce;
+use crate::terms::audit::{AccessRefusal, EventOutcome};
 use crate::terms::execution::{Completion, Ended, Fulfilled, Usage};
 use crate::terms::memory::Sensitivity;
 use crate::terms::quota::{Limit, Quota};
@@ -67,6 +69,8 @@ pub struct RefusalMessage;
 pub struct Inputs;
 /// The name of an end user: any text without control characters.
 pub struct EndUser;
+/// A permanent field of an application event. Other systems choose these names, so any text without control characters is accepted.
+pub struct EventField;
 /// The source of a bundle.
 pub struct Source;
 /// The share of something, in thousandths.
@@ -114,6 +118,8 @@ forms! {
     Source(Vec<u8>) as Bytes<BUNDLE_BYTES_MAX>: |bytes| (1..=BUNDLE_BYTES_MAX).contains(&bytes.len()), "1 byte to 1 MiB";
     EndUser(String) as Text<TEXT_BYTES_MAX>: |text| (1..=END_USER_BYTES_MAX).contains(&text.len()) && !text.contains(char::is_control),
         "1 to 256 bytes of text without control characters";
+    EventField(String) as Text<TEXT_BYTES_MAX>: |text| (1..=EVENT_FIELD_BYTES_MAX).contains(&text.len()) && !text.contains(char::is_control),
+        "1 to 512 bytes of text without control characters";
     Milli(u32) as Plain: |share| *share <= 1_000, "0 to 1000";
     Days(u32) as Plain: |days| *days <= RETENTION_DAYS_MAX, "0 to 36500";
 }
@@ -226,6 +232,7 @@ any_value! {
     Plain: bool, u32, u64, Hash, NodeId, Seq, Time, TreeSize, [u8; 32], [u8; 64];
     Plain: LedgerCreated, KeyEndorsed, KeyRetired, SealReason, SpanCosigned, SpanAnchored;
     Plain: Completion, Ended, Limit, Quota, RequestId, Role, RunMode, Sensitivity, Signals, TenantSettings, Usage;
+    Plain: AccessRefusal, EventOutcome;
     ByName: StepKind, WriteOnce;
 }
 

@@ -127,15 +127,15 @@ impl IdentityCommand {
         }
     }
 
-    /// Whether it has what only kernel version 13 accepts in an older command: the role of a reviewer, or a `*` inside a subject pattern.
+    /// Whether it has what only kernel version 13 accepts in an older command: a new role, or a `*` inside a subject pattern.
     pub(super) fn needs_version_13(&self) -> bool {
         match self {
             IdentityCommand::SetIssuer { issuer, .. } => {
-                issuer.roles.iter().any(|it| it.role == Role::Reviewer)
+                issuer.roles.iter().any(|it| it.role.needs_version_13())
                     || issuer.subjects.iter().any(|it| is_text(it) && !is_pattern(it))
             }
-            IdentityCommand::RegisterExpiring { credential, .. } => credential.role == Role::Reviewer,
-            other => other.token().is_some_and(|token| token.role == Role::Reviewer),
+            IdentityCommand::RegisterExpiring { credential, .. } => credential.role.needs_version_13(),
+            other => other.token().is_some_and(|token| token.role.needs_version_13()),
         }
     }
 }

@@ -1,7 +1,8 @@
-//! Path roots of a call: the names of the directory against which the enforcement point resolves relative paths.
+//! What the enforcement point says about a call: the directory against which it resolves relative paths, and whether it lacks the tool.
 //!
 //! Each root is an item `path-root /dir` of [`CallContext::fulfils`], the list in which the enforcement point describes itself. No obligation has such a
 //! name, and kernel versions before 12 refuse it. Commands, waiting calls and `context` payloads therefore keep their format.
+//! A missing tool is another such item, from kernel version 13 on.
 
 use super::call::CallContext;
 use super::field::{FieldRule, Name};
@@ -10,6 +11,7 @@ use crate::limits::{PATH_ROOT_BYTES_MAX, PATH_ROOTS_MAX};
 use crate::refusal::Refusal;
 
 const PREFIX: &str = "path-root ";
+const TOOL_UNAVAILABLE: &str = "tool unavailable";
 
 impl CallContext {
     /// The path roots, in the caller's order.
@@ -20,6 +22,16 @@ impl CallContext {
     /// Adds a path root: an absolute directory without `.` and `..` segments. Needs kernel version 12.
     pub fn add_path_root(&mut self, root: &str) {
         self.fulfils.get_or_insert_default().push([PREFIX, root].concat());
+    }
+
+    /// Whether the enforcement point lacks the tool. Such a call is denied, whatever the policy says.
+    pub fn is_tool_unavailable(&self) -> bool {
+        self.fulfils.iter().flatten().any(|item| item == TOOL_UNAVAILABLE)
+    }
+
+    /// States that the enforcement point lacks the tool. Needs kernel version 13.
+    pub fn set_tool_unavailable(&mut self) {
+        self.fulfils.get_or_insert_default().push(TOOL_UNAVAILABLE.to_owned());
     }
 }
 
@@ -39,6 +51,7 @@ impl Form<String> for ObligationOrRoot {
 impl FieldRule<String> for ObligationOrRoot {
     fn check(value: &String, field: &'static str) -> Result<(), Refusal> {
         match value.strip_prefix(PREFIX) {
+            None if value == TOOL_UNAVAILABLE => Ok(()),
             None => Name::check(value, field),
             Some(root) if is_root(root) => Ok(()),
             Some(_) => {

@@ -4,7 +4,7 @@ use core::cell::Cell;
 
 use assent_ledger::ids::{TenantId, Time};
 
-use crate::command::Command;
+use crate::command::{Caller, Command};
 use crate::event::{Event, EventBody};
 use crate::refusal::Refusal;
 use crate::state::keys::{LedgerRecord, ProgressRecord, TenantRecord};
@@ -35,8 +35,7 @@ impl<'a, S: StateRead> Context<'a, S> {
 
     /// Who acted, for the record.
     pub(super) fn actor(&self) -> Option<String> {
-        let caller = &self.command.caller;
-        Some(caller.subject.clone().unwrap_or_else(|| format!("credential:{}", caller.credential)))
+        Some(actor_of(&self.command.caller))
     }
 
     pub(super) fn event(&self, tenant: &TenantId, body: impl Into<EventBody>) -> Event {
@@ -51,6 +50,11 @@ impl<'a, S: StateRead> Context<'a, S> {
             _ => Err(Refusal::TenantUnknown),
         }
     }
+}
+
+/// How an entry names its caller.
+pub(super) fn actor_of(caller: &Caller) -> String {
+    caller.subject.clone().unwrap_or_else(|| format!("credential:{}", caller.credential))
 }
 
 pub(crate) fn ledger(state: &impl StateRead) -> Option<LedgerRecord> {

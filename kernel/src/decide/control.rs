@@ -7,11 +7,11 @@ use assent_ledger::signing::PolicyChange;
 use super::context::{Context, ledger, progress};
 use super::spans::retention_days;
 use super::{credentials, holds, policy, signers};
-use crate::command::{ControlCommand, KillTarget, PayloadReadCount, TenantSettings};
+use crate::command::{ControlCommand, KillTarget, PayloadReadCount, RefusalCount, Role, TenantSettings};
 use crate::event::{
     EntriesLost, Event, EventBody, JUSTIFICATION_ROLE, KernelActivated, KillSwitchSet, LedgerRestored,
-    OperatorRecovered, PayloadErased, PayloadIntent, PayloadsRead, RetentionSet, StorageChecked, TenantConfigured,
-    TenantDisabled,
+    OperatorRecovered, PayloadErased, PayloadIntent, PayloadsRead, RequestsRefused, RetentionSet, StorageChecked,
+    TenantConfigured, TenantDisabled,
 };
 use crate::limits::{KERNEL_VERSION, KERNEL_VERSIONS};
 use crate::reason::ReasonCode;
@@ -121,15 +121,32 @@ fn record_reads<S: StateRead>(ctx: &Context<'_, S>, count: &PayloadReadCount) ->
     if !count.tenant.is_system() {
         known_tenant(ctx, &count.tenant)?;
     }
-    let reader = credentials::named(ctx.state, &count.reader_tenant, &count.reader);
-    let is_known = match reader {
-        Some(known) => known.role == count.role && known.subject == count.subject,
-        None => is_exchanged_by(&count.reader, count.role, count.subject.as_deref()),
-    };
-    if !is_known {
-        return Err(Refusal::CredentialUnknown);
-    }
+    known_credential(ctx.state, &count.reader_tenant, &count.reader, count.role, count.subject.as_deref())?;
     Ok(vec![ctx.event(&count.tenant, PayloadsRead::from(count))])
+}
+
+/// Records a count of refused requests, also for a revoked credential or a disabled tenant.
+pub(super) fn record_refusals<S: StateRead>(ctx: &Context<'_, S>, count: &RefusalCount) -> Result<Vec<Event>, Refusal> {
+    if !count.tenant.is_system() {
+        known_tenant(ctx, &count.tenant)?;
+    }
+    known_credential(ctx.state, &count.tenant, &count.credential, count.role, count.subject.as_deref())?;
+    Ok(vec![ctx.event(&count.tenant, RequestsRefused::from(count))])
+}
+
+/// Fails unless a count names a registered credential, or an exchanged one that may have been removed since.
+fn known_credential(
+    state: &impl StateRead,
+    tenant: &TenantId,
+    name: &str,
+    role: Role,
+    subject: Option<&str>,
+) -> Result<(), Refusal> {
+    let is_known = match credentials::named(state, tenant, name) {
+        Some(known) => known.role == role && known.subject.as_deref() == subject,
+        None => is_exchanged_by(name, role, subject),
+    };
+    if is_known { Ok(()) } else { Err(Refusal::CredentialUnknown) }
 }
 
 /// A tenant's settings; those that nobody set are the default.

@@ -46,7 +46,9 @@ pub(super) fn require_role(tenant: &TenantId, role: Role) -> Result<(), Refusal>
     // Roles of the whole ledger live in the system tenant, all others in a tenant of their own; auditors and monitors are of both kinds.
     let fits = match role {
         Role::Operator => tenant.is_system(),
-        Role::TenantAdmin | Role::Agent | Role::Approver | Role::Reporter | Role::Reviewer => !tenant.is_system(),
+        Role::TenantAdmin | Role::Agent | Role::Approver | Role::Reporter | Role::Reviewer | Role::Recorder => {
+            !tenant.is_system()
+        }
         Role::Auditor | Role::Monitor => true,
         // Nodes prove themselves by certificate; a token never makes one.
         Role::Node => false,

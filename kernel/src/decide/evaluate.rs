@@ -56,6 +56,10 @@ pub(super) fn evaluate<S: StateRead>(
     let identity = credentials::identity(ctx.state, &ctx.command.caller);
     let asked = CallRequest { arguments, identity: identity.as_ref(), ..CallRequest::of(ctx.command, evaluate) };
     let mut events = Vec::with_capacity(1);
+    // It must not use up an approval or resume a call that another enforcement point can run.
+    if evaluate.context.is_tool_unavailable() {
+        return decide_call(ctx, &asked, &mut events).map(|()| events);
+    }
     if approvals::decide_approved(ctx.state, (ctx.command, ctx.now), &asked, &mut events)? {
         return Ok(events);
     }

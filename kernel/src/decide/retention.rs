@@ -131,7 +131,7 @@ pub fn is_offboarded(state: &impl StateRead, tenant: &TenantId) -> bool {
 pub(super) fn refuse_offboarded(state: &impl StateRead, command: &Command) -> Result<(), Refusal> {
     // Its entries stay, so access to them and holds on them can still be managed.
     let is_exempt = match &command.body {
-        CommandBody::RevokeCredential { .. } => true,
+        CommandBody::RevokeCredential { .. } | CommandBody::RecordRefusedRequests(_) => true,
         CommandBody::Retention(body) if caller::is_operator(state, &command.caller) => {
             matches!(**body, RetentionCommand::PlaceHold { .. } | RetentionCommand::ReleaseHold { .. })
         }

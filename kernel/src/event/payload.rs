@@ -80,6 +80,10 @@ pub const ANSWER_ROLE: &str = "answer";
 pub const FACTS_ROLE: &str = "facts";
 /// Role of the payload that holds a person's display name.
 pub const NAME_ROLE: &str = "name";
+/// Role of the payload that holds an application event's details.
+pub const DATA_ROLE: &str = "data";
+/// Role of the payload that holds the other attributes of a `CloudEvent`.
+pub const ATTRIBUTES_ROLE: &str = "attributes";
 
 /// Every role. A replay hands `evolve` the payloads of these roles, so that one that is missing here would not be replayed.
 pub const PAYLOAD_ROLES: &[&str] = &[
@@ -110,4 +114,6 @@ pub const PAYLOAD_ROLES: &[&str] = &[
     ANSWER_ROLE,
     FACTS_ROLE,
     NAME_ROLE,
+    DATA_ROLE,
+    ATTRIBUTES_ROLE,
 ];

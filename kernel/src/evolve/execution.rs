@@ -44,10 +44,7 @@ pub(super) fn decided(
     let tool = effects.replacement_tool.as_ref().filter(|_| replaced).unwrap_or(&body.tool);
     let effect = effects.effect_key.as_ref().map(|key| digest_of_effect(&body.environment, tool, key));
     if let Some(effect) = effect {
-        let expires = Time(at.time.0.saturating_add(EFFECT_KEY_MICROS));
-        let item = StateKey::EffectKey(tenant.clone(), effect);
-        state.put(item.clone(), Record::EffectKey(EffectKeyRecord { seq: at.seq, expires }));
-        expiry::schedule(state, expires, item);
+        remember_effect(state, at, StateKey::EffectKey(tenant.clone(), effect));
     }
     let record = OutstandingRecord {
         tenant: tenant.clone(),
@@ -220,4 +217,11 @@ fn change_run(state: &mut impl StateWrite, tenant: &TenantId, run_id: &str, chan
         change(&mut run);
         state.put(key, Record::Run(run));
     }
+}
+
+/// Remembers that this entry has used an idempotency key.
+pub(super) fn remember_effect(state: &mut impl StateWrite, at: &EntryFacts, key: StateKey) {
+    let expires = Time(at.time.0.saturating_add(EFFECT_KEY_MICROS));
+    state.put(key.clone(), Record::EffectKey(EffectKeyRecord { seq: at.seq, expires }));
+    expiry::schedule(state, expires, key);
 }

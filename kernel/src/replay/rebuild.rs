@@ -157,6 +157,7 @@ fn body_of(
             let command = QuestionAnswer::new(body.approval.clone(), Some(body.subject.clone()), answer);
             Read::Command(CommandBody::AnswerQuestion(Box::new(command)))
         }
+        EventBody::ApplicationEvent(body) => Read::Command(administration::application_event(recorded, body, payloads)),
         EventBody::AgentMessage(_) => messages::message(recorded, payloads).into(),
         EventBody::MemoryAccess(body) => memory::access(recorded, body, implicit, payloads).into(),
         EventBody::RunOpened(_)

@@ -23,7 +23,16 @@ words! {
         Monitor = 8, "monitor";
         /// An automated reviewer: votes only where a rule names it, and never as a person. From kernel version 13.
         Reviewer = 9, "reviewer";
+        /// Records application events, and can do nothing else. From kernel version 13.
+        Recorder = 10, "recorder";
     }
 }
 
 numbered! { Role }
+
+impl Role {
+    /// Whether kernel versions before 13 lack this role.
+    pub(crate) const fn needs_version_13(self) -> bool {
+        matches!(self, Role::Reviewer | Role::Recorder)
+    }
+}

@@ -5,6 +5,7 @@
 mod support;
 
 mod agreed_terms;
+mod application_events;
 mod approval_ends;
 mod approval_naming;
 mod approval_people;

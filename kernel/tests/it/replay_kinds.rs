@@ -322,7 +322,7 @@ fn a_changed_record_of_each_kind_is_found() {
     let unseen = |found: &BTreeSet<String>| -> BTreeSet<&str> {
         EventBody::KINDS.iter().copied().filter(|kind| !found.contains(*kind)).collect()
     };
-    let scripted: [fn() -> World; 12] = [
+    let scripted: [fn() -> World; 13] = [
         corners,
         crate::issuers::short_exchange,
         crate::signed_approvals::short_signing,
@@ -330,6 +330,7 @@ fn a_changed_record_of_each_kind_is_found() {
         crate::readers::monitors_and_counts,
         crate::retention::short_retention,
         crate::quotas::short_quotas,
+        crate::application_events::short_events,
         crate::issuers::persons::short_people,
         crate::recovery::short_loss,
         crate::version_8::archived,

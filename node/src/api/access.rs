@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use assent_kernel::command::Caller;
+use assent_kernel::command::{Caller, Role};
 use assent_kernel::state::keys::{CredentialRecord, Lapse};
 use assent_kernel::terms::issuer::EXCHANGED_PREFIX;
 use assent_ledger::hash::Hash;
@@ -14,13 +14,26 @@ use crate::consensus::outcome::ApiError;
 /// How often an idle stream checks that it may stay open.
 pub(super) const RECHECK_INTERVAL: Duration = Duration::from_millis(500);
 
+/// Refuses a recorder. It reads only its own identity and the keys that verify its receipts.
+pub(super) fn may_read(caller: Caller) -> Result<Caller, ApiError> {
+    if caller.role == Role::Recorder {
+        return Err(ApiError::forbidden("role recorder may only record events; use another credential"));
+    }
+    Ok(caller)
+}
+
 impl Api {
     /// The caller of a read that returns tenants' data. A node that is cut off refuses it, because it may have missed a revocation or an erasure.
     pub(super) async fn current_reader(&self, metadata: &MetadataMap) -> Result<Caller, ApiError> {
+        self.identify(metadata, true).await.and_then(may_read)
+    }
+
+    /// The caller, in any role, of a request that any node serves.
+    pub(super) async fn identify(&self, metadata: &MetadataMap, needs_leader: bool) -> Result<Caller, ApiError> {
         self.open()?;
         auth::token_hash_of(metadata)?;
         // Before the lookup: a credential that is unknown here may be valid on the other nodes.
-        if self.is_created() {
+        if needs_leader && self.is_created() {
             self.check_leader_contact()?;
         }
         self.caller(metadata).await

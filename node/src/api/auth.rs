@@ -42,13 +42,18 @@ pub fn caller(credential: Option<&CredentialRecord>) -> Result<Caller, ApiError>
     if credential.revoked {
         return Err(ApiError::unauthenticated("the credential was revoked; have an administrator register a new one"));
     }
-    Ok(Caller {
+    Ok(holder(credential))
+}
+
+/// Who holds a credential, valid or not.
+pub(super) fn holder(credential: &CredentialRecord) -> Caller {
+    Caller {
         tenant: credential.tenant.clone(),
         subject: credential.subject.clone(),
         attested: credential.subject.is_some(),
         role: credential.role,
         credential: credential.name.clone(),
-    })
+    }
 }
 
 #[cfg(test)]

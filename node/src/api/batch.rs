@@ -21,7 +21,7 @@ use super::execution::ExecutionService;
 use super::limits::{BATCH_COMMANDS_MAX, RESULTS_BYTES_MAX};
 use super::route::Route;
 use super::server::LEDGER_MESSAGE_BYTES_MAX;
-use super::{Api, convert, forward};
+use super::{Api, convert, forward, refused};
 use crate::consensus::outcome::ApiError;
 
 /// Serves `Batch`.
@@ -107,11 +107,14 @@ impl BatchService {
             0 => Duration::MAX,
             millis => Duration::from_millis(millis.into()),
         };
+        let own_authorization = command.authorization.clone();
         let running = Box::pin(self.run(shared, command));
         let work = async {
             call::stage("receive");
             let result = tokio::time::timeout(time, running).await;
             result.unwrap_or_else(|_| Err(self.api.failed(errors::timed_out()))).unwrap_or_else(|status| {
+                let authorization = own_authorization.as_deref().or_else(|| refused::authorization(shared));
+                self.api.count_refused_part(authorization, method, &status);
                 let failure = CallError::from(status).to_failure(&id);
                 call::describe(|span| span.fail(&failure.code));
                 failed(failure)

@@ -4,6 +4,7 @@ use assent_kernel::command::{Caller, Command, CommandBody, Conversation};
 use assent_kernel::machine::CommandAnswer;
 use assent_kernel::refusal::Refusal;
 use assent_kernel::rules;
+use assent_proto::describe::LEDGER_EVALUATE_MANY;
 use assent_proto::v1;
 use assent_proto::v1::evaluate_result::Result as Outcome;
 use assent_proto::v1::{EvaluateManyRequest, EvaluateManyResponse, EvaluateRequest, EvaluateResponse, EvaluateResult};
@@ -93,7 +94,7 @@ impl Api {
                 Ok(queued) => self.await_with_trace_retry(queued).await,
                 Err(error) => Err(error),
             };
-            results.push(self.result(&id, decided.map_err(CallError::from)));
+            results.push(self.result((metadata, LEDGER_EVALUATE_MANY.path), &id, decided.map_err(CallError::from)));
         }
         Ok(EvaluateManyResponse { results: limit_response_size(results, RESULTS_BYTES_MAX) })
     }
@@ -128,7 +129,7 @@ impl Api {
                     // The call that opened the stream is over.
                     let tracer = api.node.traces().tracer();
                     let decided = tracer.serve(STREAMED, trace, api.evaluate(&metadata, request)).await;
-                    Ok(api.result(&id, decided))
+                    Ok(api.result((&metadata, STREAMED), &id, decided))
                 }
             })
             .buffered(STREAM_IN_FLIGHT_MAX)
@@ -208,12 +209,18 @@ impl Api {
     }
 
     /// One answer among several.
-    fn result(&self, request_id: &str, decided: Result<EvaluateResponse, CallError>) -> EvaluateResult {
+    fn result(
+        &self,
+        (metadata, method): (&MetadataMap, &str),
+        request_id: &str,
+        decided: Result<EvaluateResponse, CallError>,
+    ) -> EvaluateResult {
         let result = match decided {
             Ok(decision) => Outcome::Decision(decision),
             Err(error) => {
-                self.metrics.refused(error.code());
-                Outcome::Failure(error.to_failure(request_id))
+                let failure = error.to_failure(request_id);
+                self.count_refused_part(super::refused::authorization(metadata), method, &self.failed(error));
+                Outcome::Failure(failure)
             }
         };
         EvaluateResult { result: Some(result) }

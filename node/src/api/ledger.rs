@@ -133,7 +133,7 @@ impl Ledger for LedgerService {
     async fn keyring(&self, request: Request<KeyringRequest>) -> Result<Response<KeyringResponse>, Status> {
         let (metadata, _, request) = request.into_parts();
         // No slice: a client's first call must not wait behind the scans of its credential.
-        let keyring = match self.api.reader(&metadata).await {
+        let keyring = match self.api.identify(&metadata, false).await {
             Ok(_) => self.api.keyring(&request).await,
             Err(error) => Err(error),
         };

@@ -23,6 +23,7 @@ mod detail;
 pub mod entries;
 mod erasure;
 pub mod errors;
+mod events;
 mod examine;
 mod exchange;
 pub mod execution;
@@ -53,6 +54,7 @@ mod query;
 mod quotas;
 mod recipients;
 mod recovery;
+mod refused;
 pub mod resume;
 mod retention;
 pub mod route;
@@ -176,8 +178,7 @@ impl Api {
 
     /// Who calls, for a call that any node serves.
     async fn reader(&self, metadata: &MetadataMap) -> Result<Caller, ApiError> {
-        self.open()?;
-        self.caller(metadata).await
+        self.identify(metadata, false).await.and_then(access::may_read)
     }
 
     /// A credential that was registered a moment ago, through another node, becomes known here with the next Raft entry.
@@ -213,7 +214,7 @@ impl Api {
     fn failed(&self, error: impl Into<CallError>) -> Status {
         let error = error.into();
         self.metrics.refused(error.code());
-        error.into()
+        refused::status_of(error)
     }
 }
 

@@ -61,10 +61,7 @@ impl Query for QueryService {
 
     async fn whoami(&self, request: Request<v1::WhoamiRequest>) -> ServiceResult<v1::WhoamiResponse> {
         // No slice: a check of the credential must not wait behind its scans.
-        let caller = match request.get_ref().allow_stale {
-            true => self.api.reader(request.metadata()).await,
-            false => self.api.current_reader(request.metadata()).await,
-        };
+        let caller = self.api.identify(request.metadata(), !request.get_ref().allow_stale).await;
         let token = super::auth::token_hash_of(request.metadata()).ok();
         let terms = token.and_then(|token| CredentialTermsRecord::of(self.api.node.store().view().as_ref(), token));
         let identity = terms.as_ref().and_then(|terms| terms.identity.as_ref());

@@ -11,6 +11,7 @@ use assent_proto::v1::batch_server::BatchServer;
 use assent_proto::v1::capabilities_server::CapabilitiesServer;
 use assent_proto::v1::cluster_server::ClusterServer;
 use assent_proto::v1::control_server::ControlServer;
+use assent_proto::v1::events_server::EventsServer;
 use assent_proto::v1::execution_server::ExecutionServer;
 use assent_proto::v1::ledger_server::LedgerServer;
 use assent_proto::v1::memory_server::MemoryServer;
@@ -35,6 +36,7 @@ use super::archive::ArchiveService;
 use super::batch::BatchService;
 use super::cluster::ClusterService;
 use super::control::ControlService;
+use super::events::EventsService;
 use super::execution::ExecutionService;
 use super::grants::{ApprovalsService, CapabilitiesService};
 use super::ledger::LedgerService;
@@ -45,7 +47,7 @@ use super::query::QueryService;
 use super::runs::RunsService;
 use super::signals::SignalsService;
 use super::state::StateService;
-use super::{Api, errors, http, http_json, traced};
+use super::{Api, http, http_json, refused, traced};
 use crate::api::peer_service::PeerService;
 use crate::config::tls::{GRPC, HTTPS};
 use crate::consensus::network;
@@ -201,6 +203,10 @@ pub(super) fn client_routes(api: &Arc<Api>) -> Router {
             served!(BatchServer, BatchService, api, LEDGER_MESSAGE_BYTES_MAX)
                 .max_decoding_message_size(MESSAGE_BYTES_MAX),
         )
+        .add_service(
+            served!(EventsServer, EventsService, api, LEDGER_MESSAGE_BYTES_MAX)
+                .max_decoding_message_size(MESSAGE_BYTES_MAX),
+        )
         .add_service(served!(AdminServer, AdminService, api, MESSAGE_BYTES_MAX))
         .add_service(served!(ClusterServer, ClusterService, api, MESSAGE_BYTES_MAX))
         .add_service(served!(ControlServer, ControlService, api, MESSAGE_BYTES_MAX))
@@ -214,7 +220,7 @@ pub(super) fn client_routes(api: &Arc<Api>) -> Router {
         .add_service(served!(ArchiveServer, ArchiveService, api, MESSAGE_BYTES_MAX))
         .add_service(served!(StateServer, StateService, api, MESSAGE_BYTES_MAX));
     let tracer = api.node().traces().tracer().clone();
-    let routes = routes.into_axum_router().layer(axum::middleware::map_response(errors::undecoded));
+    let routes = routes.into_axum_router().layer(from_fn_with_state(api.clone(), refused::serve));
     routes.layer(from_fn_with_state(tracer, traced::service))
 }
 

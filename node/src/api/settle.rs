@@ -218,7 +218,7 @@ impl Api {
     }
 
     /// The receipt of an entry: of its batch when it was committed with it, of its own when it was committed earlier.
-    fn receipt(&self, seq: Seq, settled: &CommandResult, replayed: bool) -> Result<Vec<u8>, ApiError> {
+    pub(super) fn receipt(&self, seq: Seq, settled: &CommandResult, replayed: bool) -> Result<Vec<u8>, ApiError> {
         if replayed {
             return self.receipt_of_stored(seq);
         }

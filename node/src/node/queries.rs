@@ -3,10 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use assent_kernel::command::{Caller, CommandBody};
+use assent_kernel::command::{Caller, CommandBody, RefusalCount};
+use assent_kernel::terms::audit::AccessRefusal;
 use assent_kernel::terms::quota::Quota;
 use assent_ledger::ids::{NodeId, TenantId, TreeSize};
 use assent_ledger::keys::SecretKey;
+use assent_proto::describe::Method;
 use openraft::RaftMetrics;
 use openraft::errors::{LinearizableReadError, RaftError};
 use tonic::Status;
@@ -166,6 +168,13 @@ impl Node {
     /// Counts a response that discloses a tenant's payload text to a caller.
     pub(crate) fn count_payload_reads(&self, tenant: &TenantId, caller: &Caller, disclosure: Disclosure) {
         payload_reads::count(&self.payload_reads, &self.store, &self.clock, tenant, caller, disclosure);
+    }
+
+    /// Counts a request that was refused to a known credential.
+    pub(crate) fn count_refused_request(&self, caller: Caller, method: &Method, reason: AccessRefusal) {
+        let (method, now) = (format!("{}.{}", method.service, method.name), self.now());
+        let count = RefusalCount::one(caller, method, reason, now);
+        payload_reads::count_refused_request(&self.payload_reads, &self.store, count, now);
     }
 
     /// Counts a request that a quota refused.

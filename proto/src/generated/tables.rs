@@ -67,7 +67,7 @@ Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single,
 Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "name", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "token_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "SHA-256 of the token. The token itself is not sent." },
-Field { name: "role", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "agent, tenant-admin, approver, auditor, monitor, reporter, reviewer, operator" },
+Field { name: "role", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "agent, tenant-admin, approver, auditor, monitor, recorder, reporter, reviewer, operator" },
 Field { name: "subject", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty for a tenant-wide credential." },
 ] };
 /// `RevokeCredentialRequest`.
@@ -501,6 +501,7 @@ Field { name: "path_roots", number: 15, kind: Kind::String, label: Label::Repeat
 Field { name: "end_user", number: 16, kind: Kind::String, label: Label::Single, choice: None, doc: "The person whom the agent serves, as the caller claims: 1 to 256 bytes of text. Never take it from the model's output. Approvals and refusals apply to one end user. It is recorded as an erasable payload. Kernel version 13." },
 Field { name: "hidden_parameters", number: 17, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The tool has injected or omitted parameters, so an approval without an end user applies only to this call's named run. Ignored before kernel version 13." },
 Field { name: "new_process", number: 18, kind: Kind::Bool, label: Label::Single, choice: None, doc: "This is the process's first call. On the local development node, or if the policy opts in, the implicit run forgets its strikes. Ignored before kernel version 13." },
+Field { name: "tool_unavailable", number: 19, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The enforcement point has no such tool, so the call is recorded as denied, also in observe mode. Kernel version 13." },
 ] };
 /// `TaintLabel`.
 pub static TAINT_LABEL: Message = Message {
@@ -1630,6 +1631,32 @@ input: &SET_OWNER_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams
 /// `Control`.
 pub static CONTROL: Service = Service {
 name: "Control", doc: "Operational commands for operators and tenant admins. Each is recorded as a ledger entry.", methods: &[&CONTROL_ERASE_PAYLOAD, &CONTROL_CONFIGURE_TENANT, &CONTROL_SET_TENANT_DISABLED, &CONTROL_SET_KILL_SWITCH, &CONTROL_ACTIVATE_KERNEL_VERSION, &CONTROL_SET_RUNTIME_RULES, &CONTROL_ENABLE_PRINCIPAL, &CONTROL_SET_RETENTION, &CONTROL_RECORD_STORAGE_CHECK, &CONTROL_REQUEST_APPROVER_KEY, &CONTROL_CHANGE_SIGNERS, &CONTROL_RECOVER_OPERATOR, &CONTROL_SET_ISSUER, &CONTROL_REMOVE_ISSUER, &CONTROL_EXCHANGE_TOKEN, &CONTROL_REGISTER_EXPIRING_CREDENTIAL, &CONTROL_EXPIRE_CREDENTIAL, &CONTROL_PLACE_HOLD, &CONTROL_RELEASE_HOLD, &CONTROL_CONFIGURE_RETENTION, &CONTROL_OFFBOARD_TENANT, &CONTROL_SET_QUOTAS, &CONTROL_LINK_SUBJECTS, &CONTROL_UNLINK_SUBJECT, &CONTROL_NAME_PERSON, &CONTROL_SET_OWNER] };
+/// `RecordEventsRequest`.
+pub static RECORD_EVENTS_REQUEST: Message = Message {
+name: "RecordEventsRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "events", number: 2, kind: Kind::Bytes, label: Label::Repeated, choice: None, doc: "1 to 1000 JSON objects, of at most 4 MiB together. Each is a CloudEvent, or has `type` and optionally `actor`, `target`, `outcome`, `end_user`, `data`, `source`, `id` and `time`." },
+Field { name: "offset", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The position of the first event in a longer list that is sent in parts under one request id." },
+] };
+/// `RecordEventsResponse`.
+pub static RECORD_EVENTS_RESPONSE: Message = Message {
+name: "RecordEventsResponse", doc: "", fields: &[
+Field { name: "results", number: 1, kind: Kind::Message(&RECORDED_EVENT), label: Label::Repeated, choice: None, doc: "One for each event, in request order." },
+] };
+/// `RecordedEvent`.
+pub static RECORDED_EVENT: Message = Message {
+name: "RecordedEvent", doc: "", fields: &[
+Field { name: "seq", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "replayed", number: 2, kind: Kind::Bool, label: Label::Single, choice: None, doc: "True if the event was recorded earlier, under the same request id or event id." },
+Field { name: "receipt", number: 3, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Canonical JSON (docs/formats/receipts.md)." },
+] };
+/// `Events.Record`.
+pub static EVENTS_RECORD: Method = Method {
+service: "Events", name: "Record", path: "/assent.v1.Events/Record", doc: "Records events in the caller's tenant, in order. Roles: recorder, tenant-admin. If one is malformed, none is recorded. After an unknown outcome some may be recorded; a retry with the same request id records the rest.",
+input: &RECORD_EVENTS_REQUEST, output: &RECORD_EVENTS_RESPONSE, streams_in: false, streams_out: false };
+/// `Events`.
+pub static EVENTS: Service = Service {
+name: "Events", doc: "Application events, such as deployments and changes of permissions (docs/guides/events.md). Kernel version 13.", methods: &[&EVENTS_RECORD] };
 /// `MemoryAct`.
 pub static MEMORY_ACT: Message = Message {
 name: "MemoryAct", doc: "The subject and namespace of a memory access.", fields: &[
@@ -2500,4 +2527,4 @@ input: &LIST_REQUEST, output: &PEOPLE_RESPONSE, streams_in: false, streams_out: 
 pub static STATE: Service = Service {
 name: "State", doc: "Paginated lists of the current state, ordered by name. A tenant's callers see their tenant; the ledger's auditors, operators and monitors see any.", methods: &[&STATE_RUNS, &STATE_ACTIVE_BUNDLES, &STATE_APPROVALS, &STATE_LEASES, &STATE_INTENTS, &STATE_PRINCIPALS, &STATE_KILL_SWITCHES, &STATE_SIGNALS, &STATE_TENANTS, &STATE_CREDENTIALS, &STATE_ISSUERS, &STATE_QUOTAS, &STATE_USAGE, &STATE_PEOPLE] };
 /// Every service.
-pub static SERVICES: &[&Service] = &[&ADMIN, &APPROVALS, &ARCHIVE, &LEDGER, &EXECUTION, &BATCH, &CAPABILITIES, &CLUSTER, &CONTROL, &MEMORY, &MESSAGES, &PEER, &QUERY, &RUNS, &SIGNALS, &STATE];
+pub static SERVICES: &[&Service] = &[&ADMIN, &APPROVALS, &ARCHIVE, &LEDGER, &EXECUTION, &BATCH, &CAPABILITIES, &CLUSTER, &CONTROL, &EVENTS, &MEMORY, &MESSAGES, &PEER, &QUERY, &RUNS, &SIGNALS, &STATE];

@@ -6,6 +6,7 @@ import { noticeOf, withNotice } from "./changes.js";
 import { configured, type PlaceOptions, unconfigured } from "./config.js";
 import { base64, type Call, Decision } from "./decision.js";
 import { NotDecided, WaitsForApproval } from "./errors.js";
+import { type ApplicationEvent, type CloudEvent, record, type RecordedEvent } from "./events.js";
 import { attributed, Executor, noteInnerCall } from "./executor.js";
 import { isBuilding } from "./frameworks.js";
 import type { DecisionEvent, OutcomeEvent } from "./hooks.js";
@@ -401,6 +402,16 @@ export class Assent {
     const about = { scope: run ? "run" : subject ? "subject" : "tenant", name: run ? runName(run) : subject };
     const request = onlySet({ ...about, ...values, valid_seconds: validSeconds, request_id: requestId() });
     if (!replayOf("a signal", this.#runs.current?.id)) await this.#ledger.post("/v1/signals", request);
+  }
+
+  /** Records an application event or a CloudEvent. It needs a recorder's credential. */
+  async record(event: ApplicationEvent | CloudEvent): Promise<RecordedEvent> {
+    return (await record(this.#operations, [event]))[0]!;
+  }
+
+  /** Records up to 1,000 events in order. */
+  recordAll(events: readonly (ApplicationEvent | CloudEvent)[]): Promise<RecordedEvent[]> {
+    return record(this.#operations, events);
   }
 
   /** Calls back after each recorded decision, before the tool runs. Returns a function that removes the hook. */

@@ -18,6 +18,7 @@ export {
   ResultNotJson,
   ResultTooLarge,
 } from "./errors.js";
+export type { ApplicationEvent, CloudEvent, RecordedEvent } from "./events.js";
 export type { DecisionEvent, OutcomeEvent } from "./hooks.js";
 export type { Lease, Leases, LeaseTerms } from "./leases.js";
 export type { Classification, Memory, MemoryWrite, RetrieverOptions, Withheld, WriteOptions } from "./memory.js";

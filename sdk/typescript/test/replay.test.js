@@ -203,6 +203,20 @@ test("a delegated capability is used and revoked, and a reporter signals", async
   assert.deepEqual([leaf.body.name, leaf.body.risk_milli], ["helper", 250]);
 });
 
+test("an application event is recorded once, and a list in order", async () => {
+  const recorder = await client("deployer", "recorder");
+  const event = { type: "deploy.finished", id: "d-1", endUser: 7, time: new Date(0), data: { version: 3 } };
+  const first = await recorder.record(event);
+  const cloud = { specversion: "1.0", type: "b", source: "/s", id: "1", subject: "x" };
+  const [again, second] = await recorder.recordAll([event, cloud]);
+  assert.deepEqual([first.replayed, again.replayed, again.seq, second.replayed], [false, true, first.seq, false]);
+  const [one, two] = [first, second].map(({ receipt }) => JSON.parse(JSON.parse(receipt).leaf));
+  assert.deepEqual(one.body, { id: "d-1", time: "1970-01-01T00:00:00.000000Z", type: "deploy.finished" });
+  assert.deepEqual([one.payloads.map(({ role }) => role), two.body.target], [["data", "end_user"], "x"]);
+  await assert.rejects(recorder.record({ ...event, data: { version: 4 } }), /other content/);
+  await assert.rejects(recorder.record({ type: "a", version: 3 }), /put the rest in data/);
+});
+
 test("a call parallel to a tool with many inner calls is replayed", async () => {
   const many = assent.tool("read_notes", async (_, other) => {
     for (let key = 0; key < 20; key++) await assent.memory("notes").write(`many-${key}`, key);

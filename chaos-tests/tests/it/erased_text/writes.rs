@@ -135,6 +135,8 @@ pub async fn since_version_13(play: &mut Play<'_>) {
     let started = play.ruled("Ledger.Evaluate", "agents", asked, "compute").await;
     let suspend = json!({"decision_id": started["decision_id"], "seq": started["seq"], "status": "suspended"});
     play.ruled("Execution.Complete", "agents", suspend, "allow").await;
+    let event = json!({"specversion": "1.0", "type": "t", "source": "s", "id": "1", "enduser": MARKER, "note": MARKER, "data": MARKER});
+    play.ok("Events.Record", "admin", json!({"events": [event]})).await;
     facts(play).await;
     play.ok("Control.NamePerson", "admin", json!({"tenant": play.own(), "subject": "ada", "display_name": MARKER}))
         .await;

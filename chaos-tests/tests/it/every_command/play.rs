@@ -66,6 +66,7 @@ impl<'a> Play<'a> {
         super::queries::people(self).await;
         super::queries::retention(self).await;
         super::queries::quotas(self).await;
+        super::queries::events(self).await;
         self.cluster().await;
     }
 

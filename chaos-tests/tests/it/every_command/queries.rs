@@ -171,3 +171,15 @@ pub async fn quotas(play: &mut Play<'_>) {
     assert_eq!(usage["tenants"][0]["tenant"], tenant, "{usage}");
     play.refused("State.Usage", "admin", named, "FORBIDDEN").await;
 }
+
+pub async fn events(play: &mut Play<'_>) {
+    let events = json!({"events": [{"type": "deploy", "id": "1", "data": {"n": 1.5}}, {"type": "deploy"}]});
+    play.refused("Events.Record", "agents", events.clone(), "ROLE_NOT_PERMITTED").await;
+    let first = play.ok("Events.Record", "admin", events.clone()).await["results"].take();
+    let second = play.ok("Events.Record", "admin", events).await["results"].take();
+    assert_eq!([&first[0]["replayed"], &second[0]["replayed"], &second[1]["replayed"]], [false, true, false]);
+    assert_eq!(first[0]["seq"], second[0]["seq"]);
+    play.refused("Events.Record", "admin", json!({"events": [{"type": "deploy", "id": "1"}]}), "REQUEST_ID_REUSED")
+        .await;
+    play.refused("Events.Record", "admin", json!({"events": [{"type": "assent.run.opened"}]}), "MALFORMED").await;
+}

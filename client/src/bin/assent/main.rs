@@ -107,6 +107,8 @@ enum Command {
     /// Enrol and revoke the keys with which approvers sign
     #[command(subcommand)]
     Signer(signer::Signer),
+    /// Record application events, such as deployments, singly or from JSON lines
+    Record(Box<agents::record::RecordArgs>),
     /// Request, delegate and revoke temporary capabilities (leases)
     #[command(subcommand)]
     Capability(capability::Capability),
@@ -228,6 +230,7 @@ async fn run(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Kernel(command) => control::run_kernel(&context, command).await,
         Command::Approval(command) => return approval::run(&context, command).await,
         Command::Capability(command) => return capability::run(&context, command).await,
+        Command::Record(args) => agents::record::run(&context, *args).await,
         Command::Check(args) => return evaluate::check(&context, args).await,
         Command::Evaluate(args) => return evaluate::run(&context, args).await,
         Command::Redeem(args) => return execution::redeem(&context, args).await,

@@ -11,7 +11,7 @@ const SUBJECT_BYTES_MAX: usize = 256;
 const TEXT_BYTES_MAX: usize = 256;
 
 pub const ADMIN: &str = "tenant-admin";
-const ROLES: [&str; 7] = ["agent", "approver", ADMIN, "auditor", "monitor", "reporter", "reviewer"];
+const ROLES: [&str; 8] = ["agent", "approver", ADMIN, "auditor", "monitor", "recorder", "reporter", "reviewer"];
 
 /// Checks that a tenant can give a role.
 pub fn role(text: &str) -> Result<(), Invalid> {

@@ -159,9 +159,13 @@ fn classification(entry: &EntryView<'_>, kind: &Kind, typed: &Body, body: &Value
         _ if entry.kind == kind::CREDENTIAL_EXCHANGED && list(body, "/linked").next().is_some() => {
             "Token exchanged for a credential, and subjects linked"
         }
+        _ if entry.kind == kind::TENANT_CONFIGURED && text(body, "/mode") == Some("observe") => {
+            "Tenant configured to observe only"
+        }
         _ => kind.summary,
     };
-    let message = text(body, kind.resource.1).map_or(summary.to_owned(), |name| format!("{summary}: {name}"));
+    let subject = if entry.kind == kind::APPLICATION_EVENT { "/type" } else { kind.resource.1 };
+    let message = text(body, subject).map_or(summary.to_owned(), |name| format!("{summary}: {name}"));
     json!({
         "category_uid": API_ACTIVITY / 1000, "category_name": "Application Activity",
         "class_uid": API_ACTIVITY, "class_name": "API Activity",
@@ -172,7 +176,13 @@ fn classification(entry: &EntryView<'_>, kind: &Kind, typed: &Body, body: &Value
 
 /// The actor, the operation and its target. OCSF requires a source endpoint; the ledger has no addresses, so it names the actor.
 fn parties(entry: &EntryView<'_>, kind: &Kind, typed: &Body, body: &Value) -> Value {
-    let actor = entry.actor.as_deref();
+    // A node records refusals, but the credential made the requests.
+    let refused = (entry.kind == kind::REQUESTS_REFUSED).then(|| {
+        text(body, "/subject")
+            .map_or_else(|| format!("credential:{}", text(body, "/credential").unwrap_or_default()), str::to_owned)
+    });
+    let actor = refused.as_deref().or(entry.actor.as_deref());
+    let operation = if refused.is_some() { text(body, "/method") } else { text(body, "/tool") };
     let (user_type_id, user_type) =
         matches!(typed, Body::Vote(vote) if vote.is_automated()).then_some(REVIEWER).unzip();
     let (resource_type, pointer) = kind.resource;
@@ -182,7 +192,7 @@ fn parties(entry: &EntryView<'_>, kind: &Kind, typed: &Body, body: &Value) -> Va
             "app_name": text(body, "/agent/name").or(actor.is_none().then_some("Assent")),
         },
         "src_endpoint": {"name": actor.unwrap_or(entry.origin), "instance_uid": text(body, "/agent/instance_id")},
-        "api": {"operation": text(body, "/tool").unwrap_or(entry.kind), "request": {"uid": text(body, "/request_id")}},
+        "api": {"operation": operation.unwrap_or(entry.kind), "request": {"uid": text(body, "/request_id")}},
         "resources": text(body, pointer).map(|name| json!([{"type": resource_type, "name": name}])),
     })
 }

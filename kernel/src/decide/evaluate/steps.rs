@@ -31,6 +31,9 @@ pub(super) fn steps<S: StateRead>(
     let active = called::active(ctx, asked)?;
     judged.bundle = Some(active);
     let bundle = called::bundle(ctx, &active)?;
+    if asked.evaluate.context.is_tool_unavailable() {
+        return Err(ReasonCode::UnknownTool);
+    }
     judged.observe = bundle.observes() || settings(ctx.state, &asked.caller.tenant).observe;
     let mode = judged.effects.mode;
     let is_normal = run_mode::enforced(mode, who.run, judged.observe) == RunMode::Normal;

@@ -1,8 +1,11 @@
 //! What those who run a ledger, a tenant or a node asked for, as commands again.
 
-use super::payload::{bytes, stand_in};
-use crate::command::{CommandBody, ControlCommand, Genesis, NewTenant, OfferedSource};
-use crate::event::{BUNDLE_ROLE, CredentialRegistered, EventBody, JUSTIFICATION_ROLE, KillSwitchSet, RuntimeRulesSet};
+use super::payload::{bytes, end_user, stand_in};
+use crate::command::{CommandBody, ControlCommand, Genesis, NewEvent, NewTenant, OfferedSource};
+use crate::event::{
+    ATTRIBUTES_ROLE, ApplicationEvent, BUNDLE_ROLE, CredentialRegistered, DATA_ROLE, EventBody, JUSTIFICATION_ROLE,
+    KillSwitchSet, RuntimeRulesSet,
+};
 use crate::replay::finding::Why;
 use crate::replay::recorded::{Payloads, Recorded};
 
@@ -78,4 +81,16 @@ fn genesis(window: &[Recorded]) -> Option<Genesis> {
             _ => return None,
         }
     }
+}
+
+/// An application event, with stand-ins for its erased payloads.
+pub(super) fn application_event(recorded: &Recorded, body: &ApplicationEvent, payloads: &impl Payloads) -> CommandBody {
+    let data = recorded.entry.payloads.iter().find(|payload| payload.role == DATA_ROLE);
+    CommandBody::RecordEvent(Box::new(NewEvent {
+        end_user: end_user(recorded, payloads),
+        content_type: data.map(|payload| payload.content_type.clone()),
+        data: stand_in(recorded, DATA_ROLE, payloads),
+        attributes: stand_in(recorded, ATTRIBUTES_ROLE, payloads),
+        ..body.without_payloads()
+    }))
 }

@@ -2,9 +2,9 @@
 
 use assent_ledger::ids::Time;
 
-use super::payload::stand_in;
+use super::payload::{end_user, stand_in};
 use crate::command::{CommandBody, RetentionCommand, RunCommand, RunRequest};
-use crate::event::{END_USER_ROLE, EventBody, JUSTIFICATION_ROLE, ModeTrigger, RunCloseReason, STEP_ROLE};
+use crate::event::{EventBody, JUSTIFICATION_ROLE, ModeTrigger, RunCloseReason, STEP_ROLE};
 use crate::replay::recorded::{Payloads, Recorded};
 
 /// The command about a run that an entry records; `None` for what a call does to its run. No decision reads a justification or the
@@ -50,9 +50,8 @@ pub(super) fn command(
                 content_type: committed.map(|payload| payload.content_type.clone()).unwrap_or_default(),
                 content: stand_in(recorded, STEP_ROLE, payloads).unwrap_or_default(),
             };
-            match stand_in(recorded, END_USER_ROLE, payloads) {
-                // The stand-in for an erased name is zeros, which no name can contain.
-                Some(name) => step.written_by(String::from_utf8_lossy(&name).replace('\0', "x"))?,
+            match end_user(recorded, payloads) {
+                Some(name) => step.written_by(name)?,
                 None => step,
             }
         }

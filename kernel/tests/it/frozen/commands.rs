@@ -34,9 +34,15 @@ fn every_command_has_its_bytes() {
         [bodies, super::identity::commands(), super::signing::commands(), super::retention::commands()].concat();
     let loss = ControlCommand::RecordLoss { tenant: tenant(), lineage: 18, since: Time(19) };
     let loss = CommandBody::Control(Box::new(loss));
-    let bodies =
-        [bodies, super::lifecycle::commands(), super::quotas::commands(), super::people::commands(), vec![loss]]
-            .concat();
+    let bodies = [
+        bodies,
+        super::lifecycle::commands(),
+        super::quotas::commands(),
+        super::people::commands(),
+        vec![loss],
+        super::audit::commands(),
+    ]
+    .concat();
     let mut commands: Vec<Command> = bodies.into_iter().map(command).collect();
     let mut unnamed = command(CommandBody::Tick);
     unnamed.caller = Caller { subject: None, attested: false, role: Role::Node, ..unnamed.caller };

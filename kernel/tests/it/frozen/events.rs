@@ -36,6 +36,7 @@ fn every_event_has_its_bytes() {
         super::lifecycle::events(),
         super::quotas::events(),
         super::people::events(),
+        super::audit::events(),
         vec![EntriesLost { from: Seq(11), lineage: 12, since: Time(13) }.into()],
     ]
     .concat();

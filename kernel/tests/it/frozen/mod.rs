@@ -3,6 +3,7 @@
 //!
 //! `ASSENT_BLESS=1` adds what is missing and never writes over what is there: a difference needs a new kernel version.
 
+mod audit;
 mod commands;
 mod events;
 mod events_of_agents;

@@ -24,6 +24,8 @@ macro_rules! table {
 fn every_number_has_its_name() {
     let refusals = Refusal::ALL.iter().map(|(number, name)| (format!("refusal-{number}"), Value::str(*name)));
     let numbers: BTreeMap<String, Value> = table!("approval-status", ApprovalStatus::ALL)
+        .chain(table!("access-refusal", assent_kernel::terms::audit::AccessRefusal::ALL))
+        .chain(table!("event-outcome", assent_kernel::terms::audit::EventOutcome::ALL))
         .chain(table!("binding", assent_kernel::event::Binding::ALL))
         .chain(table!("completion", Completion::ALL))
         .chain(table!("period", Period::ALL))

@@ -40,7 +40,7 @@ pub async fn decide(gateway: &Gateway, request: Request) -> Result<Response, Ref
 }
 
 /// The caller's request id, or a new one.
-fn id(headers: &HeaderMap) -> Result<String, ApiError> {
+pub(super) fn id(headers: &HeaderMap) -> Result<String, ApiError> {
     let mut values = headers.get_all(ID_HEADER).iter();
     let Some(value) = values.next() else {
         return Ok(RequestId::new(assent_time::now().0 / 1000, crate::support::random::bytes()).to_string());

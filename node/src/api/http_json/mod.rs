@@ -7,6 +7,7 @@
 mod call;
 mod codes;
 mod dare;
+mod events;
 mod openapi;
 mod parse;
 mod problem;
@@ -203,6 +204,11 @@ impl Gateway {
         let path = request.uri().path().to_owned();
         let fields = route.matches(&path).unwrap_or_default();
         let mut message = query::message(route.method.input, &fields, None)?;
+        if let Some(format) = events::Format::of(route, request.headers()) {
+            let request_id = dare::id(request.headers())?;
+            let (body, room) = self.whole(request, MESSAGE_BYTES_MAX).await?;
+            return Ok((format.message(request_id, &body)?, room));
+        }
         must_be(JSON, request.headers())?;
         let max = if route.method.service == "Ledger" { LEDGER_MESSAGE_BYTES_MAX } else { MESSAGE_BYTES_MAX };
         let (body, room) = self.whole(request, max).await?;

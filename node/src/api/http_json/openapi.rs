@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use super::routes::{AnswerShape, ROUTES, Route, Verb};
 use super::shape::{self, BASE64_SUFFIX, Shape};
 use super::streams::PAGE_MAX;
-use super::{OPENAPI_PATH, codes, dare};
+use super::{OPENAPI_PATH, codes, dare, events};
 
 const ABOUT: &str = "Authorization decisions for AI agents, recorded on a replicated, tamper-evident ledger. Every gRPC method has an equivalent path \
      here, with the same credentials, checks, errors and receipts. Any node accepts requests; followers forward commands to the \
@@ -82,8 +82,11 @@ fn operation(route: &Route) -> Value {
     }
     if route.verb == Verb::Post {
         let media = if route.answer == AnswerShape::Lines { "application/x-ndjson" } else { "application/json" };
-        let body = json!({"required": true, "content": {media: {"schema": reference(method.input.name)}}});
-        operation.insert("requestBody".to_owned(), body);
+        let mut content = Map::from_iter([(media.to_owned(), json!({"schema": reference(method.input.name)}))]);
+        if events::accepts_formats(route) {
+            content.extend(events::FORMATS.map(|(media, _)| (media.to_owned(), json!({"schema": {}}))));
+        }
+        operation.insert("requestBody".to_owned(), json!({"required": true, "content": content}));
     }
     let mut responses = codes::of_route(route);
     responses.insert("200".to_owned(), answer(route.answer, method));

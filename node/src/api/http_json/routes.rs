@@ -131,6 +131,7 @@ pub static ROUTES: &[Route] = &[
     post("/v1/memory/forget", &describe::MEMORY_FORGET),
     post("/v1/memory/release", &describe::MEMORY_RELEASE),
     post("/v1/memory/quarantine", &describe::MEMORY_QUARANTINE),
+    post("/v1/events", &describe::EVENTS_RECORD),
     post("/v1/messages", &describe::MESSAGES_RECORD),
     get("/v1/messages/{seq}", &describe::QUERY_READ_MESSAGE),
     post("/v1/tenants/{tenant}/agent-keys", &describe::MESSAGES_REGISTER_KEY),

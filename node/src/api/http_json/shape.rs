@@ -29,6 +29,7 @@ const SHAPES: &[(&str, Shape)] = &[
     ("digest", Shape::Hex),
     ("endorsement", Shape::Text),
     ("endorsements", Shape::Text),
+    ("events", Shape::Raw),
     ("genesis", Shape::Text),
     ("inputs", Shape::Raw),
     ("justification", Shape::Text),

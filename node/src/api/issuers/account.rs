@@ -28,8 +28,9 @@ impl Account {
             let matches = issuer.subjects.iter().any(|pattern| matches_pattern(pattern, &claim));
             Some((format!("{}{}", issuer.subject_prefix, escaped(&claim)), matches))
         };
-        let names_people =
-            |issuer: &Issuer| issuer.roles.iter().any(|it| !matches!(it.role, Role::Agent | Role::Reviewer));
+        let names_people = |issuer: &Issuer| {
+            issuer.roles.iter().any(|it| !matches!(it.role, Role::Agent | Role::Reviewer | Role::Recorder))
+        };
         let all = trusted.issuers.iter().map(|known| &known.issuer);
         let own = all.filter(|it| it.url == accepted.url && account_claim(it).is_some() && names_people(it));
         let subjects = own.map(|issuer| (issuer.name.clone(), subject_at(issuer))).collect();

@@ -1,8 +1,9 @@
-//! Unrecorded payload reads, by tenant, credential and minute.
+//! Unrecorded payload reads and refused requests, by credential and minute.
 
 use std::collections::BTreeMap;
 
-use assent_kernel::command::{Caller, PayloadReadCount};
+use assent_kernel::command::{Caller, PayloadReadCount, RefusalCount};
+use assent_kernel::terms::audit::AccessRefusal;
 use assent_ledger::ids::{TenantId, Time};
 
 use super::limits::{COUNTS_MAX, MINUTE_MICROS, SEPARATE_MAX};
@@ -18,20 +19,89 @@ pub struct Disclosure {
     pub waiting_calls: usize,
 }
 
-/// The tenant that was read, and the tenant and name of the reader's credential.
-type Reader = (TenantId, TenantId, String);
+/// A count over an interval.
+pub(super) trait Count {
+    /// What is counted separately.
+    type Key: Ord + Clone;
 
-/// Counts by reader and start of the minute, each with the time of its first read.
-#[derive(Default)]
-pub(super) struct Counts(BTreeMap<(Reader, u64), (Time, PayloadReadCount)>);
+    fn key(&self) -> Self::Key;
 
-impl Counts {
-    /// Adds a disclosure; returns false if the limit of counts forced it to be dropped.
-    pub(super) fn add(&mut self, tenant: &TenantId, caller: &Caller, disclosure: Disclosure, now: Time) -> bool {
-        let reader = (tenant.clone(), caller.tenant.clone(), caller.credential.clone());
+    /// The interval's start and exclusive end.
+    fn interval(&mut self) -> (&mut Time, &mut Time);
+
+    fn add(&mut self, other: &Self);
+}
+
+impl Count for PayloadReadCount {
+    /// The tenant that was read, and the tenant and name of the reader's credential.
+    type Key = (TenantId, TenantId, String);
+
+    fn key(&self) -> Self::Key {
+        (self.tenant.clone(), self.reader_tenant.clone(), self.reader.clone())
+    }
+
+    fn interval(&mut self) -> (&mut Time, &mut Time) {
+        (&mut self.since, &mut self.until)
+    }
+
+    fn add(&mut self, other: &Self) {
+        self.payloads = self.payloads.saturating_add(other.payloads);
+        self.keys = self.keys.saturating_add(other.keys);
+        self.waiting_calls = self.waiting_calls.saturating_add(other.waiting_calls);
+    }
+}
+
+impl Count for RefusalCount {
+    type Key = (TenantId, String, String, AccessRefusal);
+
+    fn key(&self) -> Self::Key {
+        (self.tenant.clone(), self.credential.clone(), self.method.clone(), self.reason)
+    }
+
+    fn interval(&mut self) -> (&mut Time, &mut Time) {
+        (&mut self.since, &mut self.until)
+    }
+
+    fn add(&mut self, other: &Self) {
+        self.count = self.count.saturating_add(other.count);
+    }
+}
+
+impl Disclosure {
+    /// The count of this disclosure of a tenant's payloads, without an interval.
+    pub(super) fn count(self, tenant: &TenantId, caller: &Caller) -> PayloadReadCount {
+        let [payloads, keys, waiting_calls] =
+            [self.payloads, self.keys, self.waiting_calls].map(|number| u32::try_from(number).unwrap_or(u32::MAX));
+        PayloadReadCount {
+            tenant: tenant.clone(),
+            reader_tenant: caller.tenant.clone(),
+            reader: caller.credential.clone(),
+            role: caller.role,
+            subject: caller.subject.clone(),
+            since: Time(0),
+            until: Time(0),
+            payloads,
+            keys,
+            waiting_calls,
+        }
+    }
+}
+
+/// Counts by key and start of the minute, each with the time of its first addition.
+pub(super) struct Counts<C: Count>(BTreeMap<(C::Key, u64), (Time, C)>);
+
+impl<C: Count> Default for Counts<C> {
+    fn default() -> Self {
+        Counts(BTreeMap::new())
+    }
+}
+
+impl<C: Count> Counts<C> {
+    /// Adds to the current minute; returns false if the limit of counts forced it to be dropped.
+    pub(super) fn add(&mut self, mut count: C, now: Time) -> bool {
         let since = now.0 - now.0 % MINUTE_MICROS;
         let until = Time(since + MINUTE_MICROS);
-        let mut key = (reader, since);
+        let mut key = (count.key(), since);
         if self.0.len() >= SEPARATE_MAX {
             match self.0.range(..=&key).next_back().filter(|(newest, _)| newest.0 == key.0) {
                 Some((newest, _)) => key.1 = newest.1,
@@ -39,31 +109,22 @@ impl Counts {
                 None => {}
             }
         }
-        let empty = || PayloadReadCount {
-            tenant: tenant.clone(),
-            reader_tenant: caller.tenant.clone(),
-            reader: caller.credential.clone(),
-            role: caller.role,
-            subject: caller.subject.clone(),
-            since: Time(since),
-            until,
-            payloads: 0,
-            keys: 0,
-            waiting_calls: 0,
-        };
-        let (_, count) = self.0.entry(key).or_insert_with(|| (now, empty()));
-        let sum = |total: u32, more: usize| total.saturating_add(u32::try_from(more).unwrap_or(u32::MAX));
-        count.until = count.until.max(until);
-        count.payloads = sum(count.payloads, disclosure.payloads);
-        count.keys = sum(count.keys, disclosure.keys);
-        count.waiting_calls = sum(count.waiting_calls, disclosure.waiting_calls);
+        if let Some((_, total)) = self.0.get_mut(&key) {
+            total.add(&count);
+            let (_, end) = total.interval();
+            *end = until.max(*end);
+        } else {
+            let (start, end) = count.interval();
+            (*start, *end) = (Time(since), until);
+            self.0.insert(key, (now, count));
+        }
         true
     }
 
     /// Removes at most `limit` counts: those that are due at `now`, or any without it.
     ///
-    /// A count is due a minute after its first read. Its minute has ended by then, and counts do not all fall due in the same second.
-    pub(super) fn take(&mut self, now: Option<Time>, limit: usize) -> Vec<PayloadReadCount> {
+    /// A count is due a minute after its first addition. Its minute has ended by then, and counts do not all fall due in the same second.
+    pub(super) fn take(&mut self, now: Option<Time>, limit: usize) -> Vec<C> {
         let is_due = |first: Time| now.is_none_or(|now| now.0.abs_diff(first.0) >= MINUTE_MICROS);
         let due = self.0.iter().filter(|(_, (first, _))| is_due(*first));
         let keys: Vec<_> = due.take(limit).map(|(key, _)| key.clone()).collect();
@@ -86,7 +147,7 @@ mod tests {
         Time(seconds * 1_000_000)
     }
 
-    fn add(counts: &mut Counts, name: &str, seconds: u64) -> bool {
+    fn add(counts: &mut Counts<PayloadReadCount>, name: &str, seconds: u64) -> bool {
         let tenant = TenantId::new("acme").unwrap();
         let caller = Caller {
             tenant: tenant.clone(),
@@ -95,10 +156,10 @@ mod tests {
             role: Role::Auditor,
             credential: name.into(),
         };
-        counts.add(&tenant, &caller, ONE, at(seconds))
+        counts.add(ONE.count(&tenant, &caller), at(seconds))
     }
 
-    fn take(counts: &mut Counts, now: Option<u64>) -> Vec<(Time, Time, u32)> {
+    fn take(counts: &mut Counts<PayloadReadCount>, now: Option<u64>) -> Vec<(Time, Time, u32)> {
         let taken = counts.take(now.map(at), usize::MAX).into_iter().filter(|count| count.reader == "a");
         taken.map(|count| (count.since, count.until, count.payloads)).collect()
     }

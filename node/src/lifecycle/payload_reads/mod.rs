@@ -1,4 +1,4 @@
-//! Recording payload reads and quota refusals: every node counts what it discloses and refuses, and has the leader commit each count once.
+//! Recording payload reads and refusals: every node counts what it discloses and refuses, and has the leader commit each count once.
 //!
 //! A read or a refusal only increments a counter in memory. A crash loses the counts that are not committed, normally those of the last minute.
 
@@ -8,7 +8,9 @@ mod refusals;
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use assent_kernel::command::{Caller, Command, CommandBody, ControlCommand, RequestId, Role};
+use assent_kernel::command::{
+    Caller, Command, CommandBody, ControlCommand, PayloadReadCount, RefusalCount, RequestId, Role,
+};
 use assent_kernel::machine::CommandAnswer;
 use assent_kernel::rules::{self, version_in_force};
 use assent_kernel::terms::quota::Quota;
@@ -38,10 +40,11 @@ const FIRST_KERNEL_VERSION: u32 = 12;
 /// The first kernel version that can record a count of refusals.
 const FIRST_REFUSALS_VERSION: u32 = 13;
 
-/// A node's payload reads and quota refusals that are not recorded yet; clones share them.
+/// A node's payload reads and refusals that are not recorded yet; clones share them.
 #[derive(Clone, Default)]
 pub struct PayloadReads {
-    counts: Arc<Mutex<Counts>>,
+    counts: Arc<Mutex<Counts<PayloadReadCount>>>,
+    refused_requests: Arc<Mutex<Counts<RefusalCount>>>,
     refusals: Arc<Mutex<Refusals>>,
     /// Counts that no longer change. The lock is held while they are proposed.
     proposals: Arc<tokio::sync::Mutex<Vec<Proposal>>>,
@@ -58,8 +61,12 @@ struct Proposal {
 }
 
 impl PayloadReads {
-    fn counts(&self) -> MutexGuard<'_, Counts> {
+    fn counts(&self) -> MutexGuard<'_, Counts<PayloadReadCount>> {
         self.counts.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn refused_requests(&self) -> MutexGuard<'_, Counts<RefusalCount>> {
+        self.refused_requests.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn refusals(&self) -> MutexGuard<'_, Refusals> {
@@ -71,6 +78,8 @@ impl PayloadReads {
         let reads = self.counts().take(now, limit).into_iter().map(ControlCommand::RecordPayloadReads);
         let mut due: Vec<_> = reads.map(|command| CommandBody::Control(Box::new(command))).collect();
         due.extend(self.refusals().take(now, limit - due.len()));
+        let refused = self.refused_requests().take(now, limit - due.len());
+        due.extend(refused.into_iter().map(|count| CommandBody::RecordRefusedRequests(Box::new(count))));
         due
     }
 }
@@ -79,6 +88,13 @@ impl PayloadReads {
 pub(crate) fn count_refusal(reads: &PayloadReads, store: &Store, tenant: &TenantId, quota: Quota, now: Time) {
     if version_in_force(store.view().as_ref()) >= FIRST_REFUSALS_VERSION {
         reads.refusals().add(tenant, quota, now);
+    }
+}
+
+/// Counts a request that was refused to a known credential.
+pub(crate) fn count_refused_request(reads: &PayloadReads, store: &Store, count: RefusalCount, now: Time) {
+    if version_in_force(store.view().as_ref()) >= FIRST_REFUSALS_VERSION && !reads.refused_requests().add(count, now) {
+        reads.dropped.inc();
     }
 }
 
@@ -95,7 +111,7 @@ pub(crate) fn count(
         return;
     }
     let now = clock.now();
-    if !reads.counts().add(tenant, caller, disclosure, now) {
+    if !reads.counts().add(disclosure.count(tenant, caller), now) {
         reads.dropped.inc();
     }
 }
@@ -137,8 +153,8 @@ pub(crate) async fn flush(task: &ReadRecorder) {
     if timeout(FLUSH_MAX, record).await.is_err() {
         let reads = &task.payload_reads;
         let proposed = reads.proposals.try_lock().map_or(0, |proposals| proposals.len());
-        let counts = reads.counts().len() + reads.refusals().len() + proposed;
-        tracing::warn!(counts, "could not record the counts of payload reads or quota refusals while stopping");
+        let counts = reads.counts().len() + reads.refusals().len() + reads.refused_requests().len() + proposed;
+        tracing::warn!(counts, "could not record the counts of payload reads or refusals while stopping");
     }
 }
 
@@ -188,7 +204,7 @@ impl Proposal {
                 tracing::warn!(?count, error = status.message(), "dropping a count of payload reads");
                 task.payload_reads.dropped.inc();
             } else {
-                tracing::info!(count = ?self.count, error = status.message(), "dropping a count of quota refusals");
+                tracing::info!(count = ?self.count, error = status.message(), "dropping a count of refusals");
             }
             self.is_done = true;
         }
@@ -210,7 +226,7 @@ async fn send(task: &ReadRecorder, command: Command) -> Result<(), Status> {
 pub(crate) async fn commit_for_peer(task: &ReadRecorder, command: &[u8]) -> Result<(), ApiError> {
     let command = Command::decode(command).map_err(|e| ApiError::malformed(e.to_string()))?;
     if !command.body.is_node_count() || command.caller.role != Role::Node {
-        return Err(ApiError::malformed("the command is not a node's count of payload reads or quota refusals"));
+        return Err(ApiError::malformed("the command is not a node's count of payload reads or refusals"));
     }
     commit(task, Command { stamp: task.proposer.stamp(), ..command }).await
 }

@@ -18,6 +18,7 @@ from .errors import (
     Unrecorded,
     WaitsForApproval,
 )
+from .events import RecordedEvent
 from .hooks import DecisionEvent, OutcomeEvent
 from .leases import Lease, Leases
 from .memory import Memory, MemoryWrite
@@ -48,6 +49,7 @@ __all__ = [
     "OutcomeEvent",
     "OutcomeMissing",
     "Price",
+    "RecordedEvent",
     "Recording",
     "Replay",
     "ReplayDifference",

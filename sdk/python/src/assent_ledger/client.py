@@ -19,6 +19,7 @@ from .changes import for_model
 from .config import Offline, read
 from .connection import Connection, Source
 from .decorator_types import Telling, ToolOptions
+from .events import EventMethods
 from .execution import Job
 from .function import Function
 from .guard import Guard
@@ -56,7 +57,7 @@ P = ParamSpec("P")
 R = TypeVar("R")
 
 
-class Assent(ApprovalMethods):
+class Assent(ApprovalMethods, EventMethods):
     """Guards tools: `Assent.from_env(environment="prod")`, or `Assent.local()`, then `@assent.tool`. Safe to share between threads."""
 
     def __init__(

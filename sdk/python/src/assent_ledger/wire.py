@@ -177,6 +177,7 @@ class CallContext(TypedDict, total=False):
     span_id: str
     taint: list[TaintLabel]
     tool_idempotency_key: str
+    tool_unavailable: bool
     usage: Usage
 
 

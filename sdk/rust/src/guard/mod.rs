@@ -105,6 +105,31 @@ impl Guard {
         Ok(decision)
     }
 
+    /// Records the denial of a call whose tool the enforcement point lacks, whatever the policy says about it.
+    ///
+    /// A node of an earlier release decides it like any other call. It is not redeemed, so nothing may run even then.
+    pub async fn deny_unavailable(
+        &self,
+        scope: &Scope,
+        call: &CallRequest,
+        trace_id: &str,
+    ) -> Result<Decision, Rejection> {
+        call.check()?;
+        let request = v1::EvaluateRequest {
+            request_id: Client::request_id()?,
+            run_id: scope.run.clone(),
+            trace_id: trace_id.to_owned(),
+            agent: scope.agent.clone(),
+            context: Some(v1::CallContext { tool_unavailable: true, ..self.conversation.context() }),
+            ..envelope(scope, &call.tool, &call.arguments)
+        };
+        let send = |client: Client, request, deadline| async move { client.evaluate(request, deadline).await };
+        let decision = self.request(&request, send).await?;
+        self.conversation.decided();
+        self.ledger.decided(&policy_name(&call.tool), &decision.response);
+        Ok(decision)
+    }
+
     /// The second half of [`Guard::permit`].
     pub async fn permit_decided(
         &self,

@@ -133,7 +133,7 @@ fn codes(body: &Value) -> impl Iterator<Item = u64> {
     body.get("codes").and_then(Value::as_list).unwrap_or_default().iter().filter_map(Value::as_int)
 }
 
-fn same(field: &'static str, recorded: &str, stated: &str) -> Result<(), TrustError> {
+pub(crate) fn same(field: &'static str, recorded: &str, stated: &str) -> Result<(), TrustError> {
     if recorded == stated {
         return Ok(());
     }

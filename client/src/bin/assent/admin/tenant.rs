@@ -126,6 +126,8 @@ pub enum Role {
     Auditor,
     /// Reads entries and state, never payloads
     Monitor,
+    /// Records application events, and reads nothing; needs kernel version 13
+    Recorder,
     /// Reports signals about agents: risk, queues, budgets
     Reporter,
     /// Votes as an automated reviewer where a rule admits its subject; needs kernel version 13
@@ -142,6 +144,7 @@ impl Role {
             Role::Approver => "approver",
             Role::Auditor => "auditor",
             Role::Monitor => "monitor",
+            Role::Recorder => "recorder",
             Role::Reporter => "reporter",
             Role::Reviewer => "reviewer",
             Role::Operator => "operator",

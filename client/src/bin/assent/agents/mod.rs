@@ -7,5 +7,6 @@ pub mod execution;
 pub mod label;
 pub mod memory;
 pub mod message;
+pub mod record;
 pub mod run;
 pub mod scope;

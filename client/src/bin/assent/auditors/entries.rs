@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use crate::connection::context::Context;
 use crate::getting_started::calls::verdict_text;
 use crate::terminal::clock;
-use crate::terminal::output::{CliError, EXPIRED_NOTE, fields, plain, warn};
+use crate::terminal::output::{CliError, EXPIRED_NOTE, Out, fields, plain, warn};
 
 /// Which entries.
 #[derive(Debug, Args)]
@@ -53,6 +53,9 @@ pub struct EntriesArgs {
     /// Only entries before this sequence number, to continue a listing
     #[arg(long, value_name = "SEQ", requires = "newest_first", value_parser = clap::value_parser!(u64).range(1..))]
     before: Option<u64>,
+    /// Print JSON lines with the same fields for every type and the body as text, for data tools
+    #[arg(long)]
+    flat: bool,
 }
 
 /// Verdicts.
@@ -144,14 +147,16 @@ pub async fn list(context: &Context, args: EntriesArgs) -> Result<(), CliError> 
     // A run is looked up in a tenant, which the local operator does not have.
     let client = if args.run.is_empty() { context.client()? } else { context.reader(&args.tenant)? };
     let mut note = note_if_empty(&args);
+    let is_flat = args.flat;
+    let out = if is_flat { Out::new(true) } else { context.out() };
     let mut entries = Listing::open(context, &client, args).await?;
-    if !context.out().is_json() {
-        context.out().line(&row(["SEQ", "TIME", "TENANT", "TYPE", "VERDICT", "TOOL OR ACTOR"]))?;
+    if !out.is_json() {
+        out.line(&row(["SEQ", "TIME", "TENANT", "TYPE", "VERDICT", "TOOL OR ACTOR"]))?;
     }
     while let Some(record) = entries.next().await? {
-        let value = to_json(&record)?;
+        let value = if is_flat { flat(&record)? } else { to_json(&record)? };
         let text = if record.leaf.is_empty() { hidden(&record) } else { line(&record.leaf)? };
-        context.out().emit(&value, || text)?;
+        out.emit(&value, || text)?;
         note = None;
     }
     if entries.omits_expired() {
@@ -204,6 +209,20 @@ pub fn to_json(record: &v1::EntryRecord) -> Result<Value, CliError> {
     Ok(json!({"seq": record.seq.to_string(), "leaf_hash": hash, "leaf": leaf}))
 }
 
+/// The record with one type for each field. Bodies differ by entry type, and readers such as Arrow refuse a field whose type changes.
+fn flat(record: &v1::EntryRecord) -> Result<Value, CliError> {
+    if record.leaf.is_empty() {
+        return Ok(json!({"seq": record.seq, "leaf_hash": hex::encode(&record.leaf_hash)}));
+    }
+    let view = EntryView::parse(&record.leaf).map_err(|e| malformed(record.seq, &e.to_string()))?;
+    let [actor, run_id, trace_id] =
+        [&view.actor, &view.run_id, &view.trace_id].map(|text| text.as_deref().unwrap_or_default());
+    Ok(json!({
+        "seq": record.seq, "leaf_hash": leaf_hash(&record.leaf).to_string(), "time": view.time.to_string(), "tenant": view.tenant,
+        "type": view.kind, "event_id": view.event_id, "actor": actor, "run_id": run_id, "trace_id": trace_id, "body": view.body,
+    }))
+}
+
 fn malformed(seq: u64, what: &str) -> CliError {
     CliError::Failed(format!("entry {seq} is malformed: {what}"))
 }
@@ -224,9 +243,23 @@ fn line(leaf: &[u8]) -> Result<String, CliError> {
     let text = |field: &str| body.get(field).and_then(LedgerValue::as_str).unwrap_or_default().to_owned();
     // The actor of a count of payload reads is the node, which is of less interest than the reader.
     let named = ["tool", "reader"].into_iter().map(text).find(|name| !name.is_empty());
-    let what = named.unwrap_or_else(|| view.actor.as_deref().unwrap_or_default().to_owned());
+    let labelled =
+        |label: &str, field| Some(text(field)).filter(|text| !text.is_empty()).map(|text| format!(" {label} {text}"));
+    let (verdict, what) = match view.kind {
+        kind::APPLICATION_EVENT => {
+            let parts = [Some(text("type")), labelled("by", "actor"), labelled("on", "target")];
+            (text("outcome"), parts.into_iter().flatten().collect())
+        }
+        kind::REQUESTS_REFUSED => {
+            let count = body.get("count").and_then(LedgerValue::as_int).unwrap_or_default();
+            (text("reason"), format!("{count} × {} by {}", text("method"), text("credential")))
+        }
+        _ => (
+            verdict_text(&text("verdict"), &text("effective"), true),
+            named.unwrap_or_else(|| view.actor.as_deref().unwrap_or_default().to_owned()),
+        ),
+    };
     let (seq, time) = (view.seq.to_string(), view.time.to_string());
-    let verdict = verdict_text(&text("verdict"), &text("effective"), true);
     Ok(row([&seq, &time, view.tenant, view.kind, &verdict, &plain(&what)]))
 }
 

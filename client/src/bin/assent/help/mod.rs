@@ -13,7 +13,7 @@ use clap::builder::StyledStr;
 /// Each heading with its commands, separated by spaces.
 const GROUPS: [(&str, &str); 7] = [
     ("Getting started", "init mcp local login logout whoami console calls completions"),
-    ("Agent developers", "evaluate check redeem complete status run memory message capability"),
+    ("Agent developers", "evaluate check redeem complete status run memory message capability record"),
     ("Policy authors", "policy budget attack"),
     ("Approvers and responders", "approval signer intents kill-switch signal"),
     ("Tenant administrators", "apply tenant principal credential issuer payload"),

@@ -24,6 +24,9 @@ pub enum CliError {
     /// Something local failed after the command line was understood.
     #[error("{0}")]
     Failed(String),
+    /// A command failed after it had recorded a part of its input.
+    #[error("{0}. Then: {1}")]
+    Partial(String, Box<CliError>),
     /// The reader has closed the output, as `| head` does. No message is printed.
     #[error("the output was closed")]
     OutputClosed,
@@ -102,6 +105,7 @@ pub fn report(error: &CliError, as_json: bool) -> ExitCode {
     }
     let recorded = match error {
         CliError::Client(error) if error.may_be_recorded() => "maybe",
+        CliError::Partial(..) => "maybe",
         _ => "no",
     };
     let text = if as_json {

@@ -57,6 +57,11 @@ impl Assessment {
             (Body::Outcome(outcome), _) if outcome.status == "failure" => Status::Failure,
             (Body::Outcome(outcome), _) if outcome.status == "success" => Status::Success,
             (Body::Outcome(_), _) | (Body::Decision(..), HELD) => Status::Unknown,
+            _ if kind == kind::APPLICATION_EVENT => match text("outcome") {
+                "success" => Status::Success,
+                "failure" | "denied" => Status::Failure,
+                _ => Status::Unknown,
+            },
             _ if has_failed_locks => Status::Failure,
             _ => Status::Success,
         };
@@ -66,6 +71,7 @@ impl Assessment {
             (_, REJECTED | IGNORED | REPLACED) => Severity::Low,
             _ if has_failed_locks => Severity::High,
             (kind::SIGNERS_CHANGED, _) if text("action") == "recover" => Severity::High,
+            (kind::TENANT_CONFIGURED, _) if text("mode") == "observe" => Severity::High,
             _ => usual,
         };
         Assessment { control, status, severity }
@@ -93,6 +99,7 @@ fn control(kind: &str, typed: &Body, body: &Value) -> Control {
             "normal" => RELEASED,
             _ => RESTRICTED,
         },
+        _ if kind == kind::REQUESTS_REFUSED => BLOCKED,
         (_, "deny") => BLOCKED,
         (_, "compute") => REPLACED,
         (Body::Outcome(_), _) => LOGGED,

@@ -80,6 +80,8 @@ const KINDS: &[(&str, Activity, Severity, &str, Resource)] = &[
     (kind::TENANT_DISABLED, UPDATE, Medium, "Tenant disabled or enabled", NONE),
     (kind::QUOTA_SET, UPDATE, Medium, "Quotas changed", NONE),
     (kind::QUOTA_EXCEEDED, (OTHER, "Refuse"), Low, "Requests refused by quotas", NONE),
+    (kind::REQUESTS_REFUSED, (OTHER, "Refuse"), Medium, "Requests refused", ("credential", "/credential")),
+    (kind::APPLICATION_EVENT, (OTHER, "Record"), Informational, "Application event recorded", ("application target", "/target")),
     (kind::RETENTION_SET, UPDATE, Medium, "Retention changed", NONE),
     (kind::RETENTION_CONFIGURED, UPDATE, Medium, "Retention opt-ins changed", NONE),
     (kind::RETENTION_ENDED, DELETE, Low, "Retention ended", NONE),

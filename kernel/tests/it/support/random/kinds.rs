@@ -70,6 +70,8 @@ kinds! {
         CommandBody::Anchored(_) => "anchored",
         CommandBody::Tick => "tick",
         CommandBody::AnswerQuestion(_) => "answer-question",
+        CommandBody::RecordEvent(_) => "record-event",
+        CommandBody::RecordRefusedRequests(_) => "record-refused-requests",
     } elsewhere {
         CommandBody::Control(_)
         | CommandBody::Grant(_)

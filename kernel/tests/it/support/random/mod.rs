@@ -39,6 +39,7 @@ pub static FIXED: LazyLock<Vec<World>> = LazyLock::new(|| {
         .map(crate::signed_approvals::with_every_command)
         .map(crate::call_lifecycle::with_every_command)
         .map(crate::quotas::with_every_command)
+        .map(crate::application_events::with_every_command)
         .map(crate::issuers::persons::with_every_command)
         .map(crate::recovery::with_loss)
         .map(crate::retention::with_every_command)
