@@ -49,6 +49,8 @@ pub const SIGN_IN_ADDRESSES_MAX: usize = 4096;
 
 /// Records that are requested from the ledger at a time; the node allows no more.
 pub const LIST_PAGE: u32 = 1000;
+/// Pages of entries that one search of application events examines.
+pub const ENTRY_PAGES_MAX: usize = 20;
 /// Most tenants that a session lists.
 pub const TENANTS_MAX: usize = 10_000;
 /// Most approvals in the inbox.

@@ -18,6 +18,7 @@ export const ROUTES = [
   { name: "approvals", label: "Approvals", icon: "inbox", allowed: s => s.can.approvals, load: () => import("./pages/approvals.js") },
   { name: "activity", label: "Activity", icon: "activity", allowed: s => s.can.activity, load: () => import("./pages/activity.js") },
   { name: "runs", label: "Runs", icon: "route", allowed: s => s.can.runs, load: () => import("./pages/runs.js") },
+  { name: "events", label: "Events", icon: "flag", allowed: s => s.can.events, load: () => import("./pages/events.js") },
   { name: "policy", label: "Policy", icon: "scale", allowed: s => s.can.policy, load: () => import("./pages/policy.js") },
   { name: "people", label: "People", icon: "user", allowed: s => s.can.people, load: () => import("./pages/people.js") },
   { name: "evidence", label: "Evidence", icon: "shield-check", allowed: s => s.can.evidence, load: () => import("./pages/evidence.js") },

@@ -5,6 +5,7 @@ mod approvals;
 mod budgets;
 mod cluster;
 pub(crate) mod demo;
+mod entries;
 pub mod error;
 mod events;
 mod evidence;
@@ -42,6 +43,7 @@ pub fn routes(app: &App) -> Router<App> {
         .merge(approvals::routes())
         .merge(signers::routes())
         .merge(activity::routes())
+        .merge(entries::routes())
         .merge(events::routes())
         .merge(notifications::routes())
         .merge(payloads::routes())

@@ -143,6 +143,7 @@ fn abilities(person: &Person) -> Value {
         "release": person.has_role(&[TenantAdmin, Approver]),
         "kill_switch": person.has_role(&[TenantAdmin, Operator]),
         "activate": person.has_role(&[TenantAdmin, Operator]),
+        "events": super::entries::READERS.contains(&person.role),
         "usage": matches!(person.role, TenantAdmin | Auditor | Monitor | Operator),
         "people": super::people::READERS.contains(&person.role), "disable": person.has_role(&[TenantAdmin, Operator]),
         "payloads": reads_payloads, "export": reads_payloads,
