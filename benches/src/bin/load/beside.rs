@@ -4,6 +4,7 @@
 //! `--governed` do all run throughout. A ratio is of one round.
 
 mod etcd;
+mod events;
 mod governed;
 mod lone;
 mod postgres;
@@ -37,6 +38,8 @@ const ONE_NODE: [(Phase, &str, &str); 3] = [
     (SINGLE, "one node, writes/s", "writes/s"),
     (BATCHED, "one node, writes/s", "writes/s"),
 ];
+/// The figure for application events, and the peers' figure beside which it stands.
+const EVENTS: (Phase, &str, &str) = (BATCHED, "application events/s", "writes/s");
 
 /// What one turn came to, by the name of the figure.
 type Figures = BTreeMap<String, f64>;
@@ -66,6 +69,9 @@ pub async fn run(folder: &Path, binaries: Binaries, options: &Options) -> Result
 async fn whole_round(folder: &Path, binaries: &Binaries, keys: &Path, options: &Options) -> Result<Vec<Figures>> {
     let mut ours = assent(folder, binaries, options).await?;
     ours.extend(one_node(folder, binaries, options).await?);
+    let cluster = drive::cluster(folder, binaries.clone(), options).await?;
+    ours.insert(name(EVENTS.0, EVENTS.1), events::run(&cluster, EVENTS.0, options).await?.rate());
+    drive::remove(cluster).await?;
     let mut all = vec![ours];
     for peer in &options.beside {
         all.push(turn(peer, folder, keys, options).await.map_err(|e| e.during(peer.name()))?);
@@ -197,7 +203,7 @@ fn tables(ours: &[Figures], theirs: &[(&Peer, Vec<Figures>)]) -> String {
         divided += &ratios(name, name, name);
     }
     divided += &ratios("64 × 32 ÷ their 64 × 1: writes/s", &name(BATCHED, "writes/s"), &name(SINGLE, "writes/s"));
-    for (phase, bound, written) in REFUSED.into_iter().chain(ONE_NODE) {
+    for (phase, bound, written) in REFUSED.into_iter().chain(ONE_NODE).chain([EVENTS]) {
         let (bound, label) = (name(phase, bound), format!(" ÷ their {written}"));
         divided += &ratios(&(bound.clone() + &label), &bound, &name(phase, written));
     }
