@@ -12,7 +12,7 @@ set -euo pipefail
 SUITES=(
     'storage lifecycle'
     'alerts mixed-versions chaos image kubernetes'
-    'doors mcp-servers tracing siem keycloak agentdojo tau full-disk compat fuzz'
+    'doors mcp-servers tracing siem tables keycloak agentdojo tau full-disk compat fuzz'
     'frameworks-typescript frameworks-typescript-oldest frameworks-python frameworks-python-oldest packages keys'
 )
 if [[ $* == --list ]]; then
@@ -128,9 +128,9 @@ case $1 in
         build_release
         scripts/packages.sh "$target/packages" "$release" --try
         ;;
-    siem)
+    siem | tables)
         ASSENT_FEED_SAMPLES=$target/feed-samples.jsonl rust_tests "${cargo_test[@]}" --lib feed::
-        tests/siem/check.sh "$target/siem" "$debug" "$target/feed-samples.jsonl"
+        "tests/$1/check.sh" "$target/$1" "$debug" "$target/feed-samples.jsonl"
         ;;
     storage) tests/s3/check.sh "$target/s3" "$debug" ;;
     tau)
