@@ -25,7 +25,7 @@ mod votes;
 pub use approval::{Approval, Vote};
 pub use body::Body;
 pub use call::{Call, verdict_text};
-pub use condition::{ArgumentPath, Cause, Condition, ConditionError, Truth};
+pub use condition::{ArgumentPath, Cause, Condition, ConditionError, Truth, normalized};
 pub use decision::{Agent, Claim, Decision, Effects, Identity, Rules};
 pub use frozen::{MalformedEntry, Tracker};
 pub use hidden::is_hidden;

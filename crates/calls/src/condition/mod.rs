@@ -16,6 +16,7 @@ pub use parse::ConditionError;
 pub use path::ArgumentPath;
 use syntax::{Expression, Path};
 use text::Reading;
+pub use text::normalized;
 pub use truth::{Cause, Truth};
 
 /// A condition on a call's arguments. It displays as it was written.

@@ -16,7 +16,11 @@ pub enum Reading {
 impl Reading {
     /// A text as it is compared.
     pub fn text(self, text: &str) -> Cow<'_, str> {
-        let is_normal = self == Reading::Literal || text.is_ascii() || is_nfc(text);
-        if is_normal { Cow::Borrowed(text) } else { Cow::Owned(text.nfc().collect()) }
+        if self == Reading::Literal { Cow::Borrowed(text) } else { normalized(text) }
     }
+}
+
+/// A text as a policy compares it: in NFC.
+pub fn normalized(text: &str) -> Cow<'_, str> {
+    if text.is_ascii() || is_nfc(text) { Cow::Borrowed(text) } else { Cow::Owned(text.nfc().collect()) }
 }

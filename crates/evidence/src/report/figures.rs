@@ -11,6 +11,9 @@ use super::limits::NAMES_MAX;
 use super::ranking::{Ranking, Totals};
 use crate::record::{Record, items, kind};
 
+/// The outcomes that an application event can state.
+pub const OUTCOMES: [&str; 4] = ["success", "failure", "denied", "unknown"];
+
 /// The number of calls in each [`Column`].
 pub type CallCounts = [u64; 7];
 
@@ -127,6 +130,12 @@ pub struct Figures {
     /// Counted approvals by approver and by the roles in which they were given.
     pub roles: Ranking<[u64; 1]>,
     pub executions: Executions,
+    /// In `report/2`: allowed, not enforced and denied accesses, by namespace and operation.
+    pub memory: Ranking<[u64; 3]>,
+    /// In `report/2`: application events by type, for each of [`OUTCOMES`] and then without one.
+    pub events: Ranking<[u64; 5]>,
+    /// In `report/2`: refused requests by credential, role, method and reason.
+    pub refusals: Ranking<[u64; 1]>,
     /// Payloads, keys and pending calls, by reader.
     pub reads: Ranking<[u64; 3]>,
     pub erasers: Ranking<[u64; 1]>,
@@ -166,6 +175,21 @@ impl Figures {
                 let scope = if record.text("reader_tenant") == "-" { "ledger-wide" } else { "tenant" };
                 let labels = [record.text("reader"), record.text("subject"), record.text("role"), scope];
                 self.reads.add(&labels, &["payloads", "keys", "waiting_calls"].map(|field| record.number(field)));
+            }
+            kind::MEMORY_ACCESS if self.is_v2 => {
+                let index = match (record.text("effective"), record.text("verdict")) {
+                    ("deny", _) => 2,
+                    (effective, verdict) => usize::from(effective != verdict),
+                };
+                self.memory.add(&[record.text("namespace"), record.text("op")], &one_at(index));
+            }
+            kind::APPLICATION_EVENT if self.is_v2 => {
+                let index = OUTCOMES.iter().position(|outcome| *outcome == record.text("outcome"));
+                self.events.add(&[record.text("type")], &one_at(index.unwrap_or(OUTCOMES.len())));
+            }
+            kind::REQUESTS_REFUSED if self.is_v2 => {
+                let labels = ["credential", "role", "method", "reason"].map(|field| record.text(field));
+                self.refusals.add(&labels, &[record.count()]);
             }
             kind::ERASED => self.erasers.add(&[record.actor.as_deref().unwrap_or_default()], &[1]),
             _ => {}

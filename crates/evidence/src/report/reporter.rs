@@ -1,6 +1,6 @@
 //! Folds a report's chain files into its figures, assertion results and page.
 
-use assent_calls::{Body, CallTracker, MalformedEntry};
+use assent_calls::{Body, CallTracker, MalformedEntry, PayloadRef};
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use assent_ledger::json::Value;
@@ -126,6 +126,9 @@ impl Reporter {
         self.figures.discards.add(&record, is_within, self.figures.is_v2);
         if is_within {
             self.figures.add_entry(&record, &calls);
+            if matches!(entry.kind, kind::MEMORY_ACCESS | kind::APPLICATION_EVENT) {
+                self.checker.recorded(&record, &PayloadRef::of(entry));
+            }
             if let Some(decision) = redeemed {
                 self.checker.redeemed(decision, self.checked_from.is_some_and(|from| decision >= from));
             }

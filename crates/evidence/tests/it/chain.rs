@@ -24,6 +24,11 @@ pub struct Chain {
     pub start: u64,
     /// Whether callers only assert their subject.
     pub is_asserted: bool,
+    /// Whether the format is `report/2`.
+    pub is_v2: bool,
+    /// The end user of the next entries.
+    pub user: Option<&'static str>,
+    pub users: BTreeMap<u64, Vec<u8>>,
 }
 
 fn origin() -> Origin {
@@ -45,12 +50,18 @@ impl Chain {
 
     pub fn add(&mut self, kind: &str, body: Value, input: Option<&str>) -> u64 {
         let seq = self.leaves.len() as u64;
-        let payload = input.map(|input| PayloadCommitment {
+        let role = match kind {
+            "dare.memory.access" => "value",
+            "assent.application.event" => "data",
+            _ => "input",
+        };
+        let payload = |(role, input): (&str, &str)| PayloadCommitment {
             commitment: commit(&salt(seq), input.as_bytes()),
             content_type: "application/json".to_owned(),
             length: input.len() as u64,
-            role: "input".to_owned(),
-        });
+            role: role.to_owned(),
+        };
+        let payloads = input.map(|input| (role, input)).into_iter().chain(self.user.map(|user| ("end_user", user)));
         let previous = self.leaves.last().map_or_else(Hash::default, |leaf| leaf_hash(leaf));
         let entry = Entry {
             origin: origin(),
@@ -67,10 +78,11 @@ impl Chain {
             trace_id: None,
             actor: None,
             body,
-            payloads: payload.into_iter().collect(),
+            payloads: payloads.map(payload).collect(),
         };
         self.leaves.push(entry.encode().unwrap());
         self.payloads.extend(input.map(|input| (seq, input.into())));
+        self.users.extend(self.user.map(|user| (seq, user.into())));
         seq
     }
 
@@ -126,7 +138,7 @@ impl Chain {
     pub fn report(&self, assertions: &[&str]) -> Report {
         let [since, until] = [SINCE, UNTIL].map(|seconds| Some(Time(seconds * 1_000_000)));
         let common = Statement {
-            format: PageFormat::ReportV1,
+            format: if self.is_v2 { PageFormat::ReportV2 } else { PageFormat::ReportV1 },
             selector: Selector { tenant: "acme".to_owned(), subject: Subject::Period, since, until },
             made: Time(UNTIL * 1_000_000),
             reason: String::new(),
@@ -140,10 +152,8 @@ impl Chain {
             reporter.read("chain", &[leaf.as_slice(), b"\n"].concat()).unwrap();
             let mut arguments = Arguments::default();
             for wanted in reporter.wanted().unwrap_or_default() {
-                self.payloads
-                    .get(&wanted.seq)
-                    .into_iter()
-                    .for_each(|bytes| arguments.add(&salt(wanted.seq), bytes.clone()));
+                let known = [&self.payloads, &self.users].into_iter().filter_map(|all| all.get(&wanted.seq));
+                known.for_each(|bytes| arguments.add(&salt(wanted.seq), bytes.clone()));
             }
             reporter.supply(&arguments);
             reporter.tally("findings", reporter.findings().as_bytes()).unwrap();

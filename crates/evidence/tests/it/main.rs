@@ -6,3 +6,4 @@ mod chain;
 mod figures;
 mod names;
 mod syntax;
+mod topics;

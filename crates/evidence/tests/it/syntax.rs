@@ -35,6 +35,22 @@ fn the_sentence_states_every_clause() {
 }
 
 #[test]
+fn the_sentence_names_memory_events_and_end_users() {
+    for (text, sentence) in [
+        ("never ran despite verdict deny", "No call or memory access ran despite the policy verdict [deny]."),
+        ("never ran for end user a", "No call for end user [a] ran."),
+        ("never ran except for end user a*", "No call ran, except for any end user matching [a*]."),
+        ("never allowed memory write in namespace n", "No memory write in namespace [n] was allowed."),
+        (
+            "never recorded event deploy on target db with outcome success except by actor ci",
+            "No application event of type [deploy] on target [db] was recorded with the outcome [success], except by actor [ci].",
+        ),
+    ] {
+        assert_eq!(text.parse::<Assertion>().unwrap().sentence(|name| format!("[{name}]")), sentence);
+    }
+}
+
+#[test]
 fn a_malformed_assertion_is_refused_with_its_line() {
     for (text, reason) in [
         ("no payout ran", "starts with `never requested`"),
@@ -52,6 +68,16 @@ fn a_malformed_assertion_is_refused_with_its_line() {
         ("never requested with fewer than 2 approvers", "require `never allowed`"),
         ("never ran where amount > 1 by agent x", "in the condition"),
         ("never ran where", "in the condition"),
+        ("never ran memory", "after `memory`"),
+        ("never ran memory write tool a", "expected `in namespace`"),
+        ("never ran memory write for end user a", "found `for`"),
+        ("never ran memory write with fewer than 2 approvers", "found `with`"),
+        ("never ran memory read where a = 1", "`memory write`"),
+        ("never ran memory write despite verdict escalate", "never escalated"),
+        ("never recorded event", "expected a name after `event`"),
+        ("never recorded event where", "or `*` for any"),
+        ("never recorded event * with outcome ok", "after `with outcome`"),
+        ("never recorded event * by agent a", "expected `by actor`"),
         ("never ran tool pay\u{200b}", "U+200B"),
     ] {
         let error = parse_assertions(&format!("# comment\r\n\r\n{text}\r\n")).unwrap_err().to_string();

@@ -27,7 +27,10 @@ use crate::terminal::output::{CliError, warn};
 #[command(after_help = "\
 An assertion is `never requested`, `never allowed` or `never ran`, followed by any of these clauses, `where` last:
   tool NAME, by agent NAME, except by agent NAME, in environment NAME (* in a name matches any text)
-  despite verdict deny|escalate, with fewer than N approvers, where CONDITION
+  for end user NAME, except for end user NAME, despite verdict deny|escalate, with fewer than N approvers, where CONDITION
+For memory, continue with `memory access|read|write|forget`, and write `in namespace NAME` instead of `tool`.
+For application events, write `never recorded event TYPE`, followed by any of:
+  by actor NAME, except by actor NAME, on target NAME, with outcome OUTCOME, for end user NAME, except for end user NAME, where CONDITION
 
 Examples:
   assent report --tenant acme --period 2026-Q4
@@ -55,7 +58,7 @@ pub struct ReportArgs {
     /// Check the assertions in this file, one per line
     #[arg(long, value_name = "FILE")]
     assertions: Option<PathBuf>,
-    /// Save the arguments that the assertions read to this new file, for `assent-verify report --payloads`
+    /// Save the payloads that the assertions read to this new file, for `assent-verify report --payloads`
     #[arg(long, value_name = "FILE")]
     save_payloads: Option<PathBuf>,
     /// Who is preparing the report and why; shown on the page as your statement

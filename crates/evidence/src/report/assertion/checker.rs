@@ -11,11 +11,14 @@ use assent_ledger::ids::Time;
 use assent_ledger::payload::commit;
 
 use super::finding::{Answer, Finding};
+use super::inquiry::{Inquiry, Question};
 use super::pattern;
 use super::result::AssertionResult;
 use super::syntax::{Assertion, Stage};
 use super::tally::{AgentMatch, Candidate, Coverage, Tally};
+use super::topic::Topic;
 use crate::error::EvidenceError;
+use crate::record::{Record, kind};
 use crate::report::limits::BATCH_BYTES;
 use crate::statement::PageFormat;
 
@@ -40,7 +43,7 @@ impl Arguments {
 }
 
 enum Step {
-    Decided { assertion: usize, candidate: Candidate, arguments: Option<Hash>, finding: Finding, as_issued: Finding },
+    Decided { assertion: usize, candidate: Candidate, inquiry: Inquiry },
     Redeemed { decision: u64, was_read: bool },
     RedeemedEarlier { decision: u64 },
 }
@@ -67,11 +70,8 @@ impl Sighting {
 
 /// An assertion and its state.
 struct Evaluation {
-    assertion: Assertion,
-    paths: Vec<String>,
-    /// The condition as an older page evaluated it.
-    issued: Option<Condition>,
-    /// Whether any decision has the assertion's tool, agent and environment.
+    question: Question,
+    /// Whether any entry has the assertion's name, agent and place.
     seen: [Sighting; 3],
     own: Tally,
     /// `None` for an assertion that the reader added.
@@ -97,13 +97,21 @@ pub struct Checker {
 
 impl Checker {
     pub fn new(format: PageFormat, stated: &[Assertion], added: &[Assertion]) -> Checker {
-        let evaluation = |assertion: &Assertion, is_stated: bool| Evaluation {
-            assertion: assertion.clone(),
-            paths: assertion.condition.as_ref().map(|condition| condition.paths()).unwrap_or_default(),
-            issued: assertion.condition.as_ref().filter(|_| format == PageFormat::ReportV1).map(Condition::literal),
-            seen: Default::default(),
-            own: Tally::default(),
-            stated: is_stated.then(Tally::default),
+        let is_v1 = format == PageFormat::ReportV1;
+        let evaluation = |assertion: &Assertion, is_stated: bool| {
+            let (mut assertion, condition) = (assertion.clone(), assertion.condition.as_ref());
+            // The sentences on a page of `report/1` are only about calls.
+            if is_v1 && is_stated && assertion.topic == Topic::CallsAndMemory {
+                assertion.topic = Topic::Calls;
+            }
+            let paths = condition.map(Condition::paths).unwrap_or_default();
+            let question = Question { assertion, paths, issued: condition.filter(|_| is_v1).map(Condition::literal) };
+            Evaluation {
+                question,
+                seen: Default::default(),
+                own: Tally::default(),
+                stated: is_stated.then(Tally::default),
+            }
         };
         let evaluations = stated.iter().map(|a| evaluation(a, true)).chain(added.iter().map(|a| evaluation(a, false)));
         Checker {
@@ -117,7 +125,7 @@ impl Checker {
 
     /// Whether any result depends on who made a call.
     pub fn reads_agents(&self) -> bool {
-        self.evaluations.iter().any(|evaluation| evaluation.assertion.reads_agent())
+        self.evaluations.iter().any(|evaluation| evaluation.question.assertion.reads_agent())
     }
 
     /// Examines a call's latest decision. Every decision is examined, because each one that allows a call is a permission to run it.
@@ -126,24 +134,87 @@ impl Checker {
         let expires = call.decision.effects.token_expires.as_ref().and_then(|micros| micros.parse().ok().map(Time));
         let is_expired = expires.zip(since).is_some_and(|(expires, since)| expires < since);
         let id = (!call.approvals.is_empty()).then_some(call.id);
-        let approvers = approvers(call);
-        for (index, evaluation) in self.evaluations.iter_mut().enumerate() {
-            if !is_in_period && evaluation.assertion.stage != Stage::Ran {
+        let (approvers, end_user) = (approvers(call), call.payload("end_user"));
+        let mut examined = Vec::new();
+        for (index, Evaluation { question: Question { assertion, .. }, seen, .. }) in
+            self.evaluations.iter_mut().enumerate()
+        {
+            if !assertion.topic.has_calls() || (!is_in_period && assertion.stage != Stage::Ran) {
                 continue;
             }
-            evaluation.note_names(call);
-            let assertion = &evaluation.assertion;
-            let agent = agent_match(assertion, &call.decision.subject, is_attested);
-            let Some(agent) = agent.filter(|_| is_examined(assertion, call)) else { continue };
-            let candidate = Candidate { seq: call.seq, call: id, is_in_period, is_expired, agent, approvers };
-            let payload = arguments(assertion.stage, call).filter(|_| assertion.reads_arguments());
-            if let Some(payload) = payload {
-                let order = call.payloads.iter().position(|other| other == payload).unwrap_or_default();
-                self.wanted.insert((call.seq, order), (payload.commitment, payload.length));
+            let (decision, [tool, agent, environment]) = (&call.decision, seen);
+            tool.note(&assertion.name, &decision.tool, pattern::matches_tool);
+            tool.note(&assertion.name, call.effective_tool(), pattern::matches_tool);
+            agent.note(&assertion.agent, &decision.subject, pattern::matches);
+            environment.note(&assertion.place, &decision.environment, pattern::matches);
+            let is_examined = is_examined(assertion, call) && (assertion.end_user.is_none() || end_user.is_some());
+            let Some(agent) = agent_match(assertion, &decision.subject, is_attested).filter(|_| is_examined) else {
+                continue;
+            };
+            let candidate =
+                Candidate { seq: call.seq, call: id, is_in_period, is_expired, agent, approvers, is_immediate: false };
+            examined.push((index, candidate, Inquiry::new(assertion, arguments(assertion.stage, call), end_user)));
+        }
+        self.queue(examined, &call.payloads);
+    }
+
+    /// Examines a memory access or an application event of the period.
+    pub fn recorded(&mut self, record: &Record, payloads: &[PayloadRef]) {
+        let is_event = record.kind == kind::APPLICATION_EVENT;
+        let fields = if is_event {
+            ["type", "actor", "target", "outcome"]
+        } else {
+            ["namespace", "subject", "environment", "verdict"]
+        };
+        let [name, subject, place, verdict] = fields.map(|field| record.text(field));
+        let payload = |role: &str| payloads.iter().find(|payload| payload.role == role);
+        let (content, end_user) = (payload(if is_event { "data" } else { "value" }), payload("end_user"));
+        let mut examined = Vec::new();
+        for (index, Evaluation { question, seen, .. }) in self.evaluations.iter_mut().enumerate() {
+            let assertion = &question.assertion;
+            if !(if is_event {
+                assertion.topic == Topic::Events
+            } else {
+                assertion.topic.has_operation(record.text("op"))
+            }) {
+                continue;
             }
-            let finding = if assertion.reads_arguments() { Finding::UNAVAILABLE } else { Finding::UNCONDITIONAL };
-            let arguments = payload.map(|payload| payload.commitment);
-            self.steps.push(Step::Decided { assertion: index, candidate, arguments, finding, as_issued: finding });
+            let clauses = [(&assertion.name, name), (&assertion.agent, subject), (&assertion.place, place)];
+            for (sighting, (clause, text)) in seen.iter_mut().zip(clauses) {
+                sighting.note(clause, text, pattern::matches_text);
+            }
+            let admits =
+                |clause: &Option<String>, text| clause.as_ref().is_none_or(|it| pattern::matches_text(it, text));
+            let is_examined = (assertion.stage == Stage::Requested || record.text("effective") != "deny")
+                && admits(&assertion.name, name)
+                && admits(&assertion.place, place)
+                && admits(&assertion.verdict, verdict)
+                && (assertion.end_user.is_none() || end_user.is_some());
+            // An assertion about events is about what the application stated, so no credential has to prove the actor.
+            let agent = if is_event {
+                let is_excepted =
+                    assertion.except_agent.is_some() && !subject.is_empty() && admits(&assertion.except_agent, subject);
+                (admits(&assertion.agent, subject) && !is_excepted).then_some(AgentMatch::Certain)
+            } else {
+                agent_match(assertion, subject, record.flag("attested"))
+            };
+            let Some(agent) = agent.filter(|_| is_examined) else { continue };
+            let mut inquiry = Inquiry::new(assertion, content, end_user);
+            if is_event && content.is_none() {
+                inquiry.evaluate(question, b"{}");
+            }
+            examined.push((index, Candidate::immediate(record.seq, agent), inquiry));
+        }
+        self.queue(examined, payloads);
+    }
+
+    fn queue(&mut self, examined: Vec<(usize, Candidate, Inquiry)>, payloads: &[PayloadRef]) {
+        for (assertion, candidate, inquiry) in examined {
+            for (order, payload) in payloads.iter().enumerate().filter(|(_, payload)| inquiry.needs(payload.commitment))
+            {
+                self.wanted.insert((candidate.seq, order), (payload.commitment, payload.length));
+            }
+            self.steps.push(Step::Decided { assertion, candidate, inquiry });
         }
     }
 
@@ -168,13 +239,10 @@ impl Checker {
 
     pub fn supply(&mut self, supplied: &Arguments) {
         for step in &mut self.steps {
-            if let Step::Decided { assertion, arguments: Some(commitment), finding, as_issued, .. } = step
-                && let Some(content) = supplied.0.get(commitment)
-                && let Some(Evaluation { assertion, paths, issued, .. }) = self.evaluations.get(*assertion)
-                && let Some(condition) = &assertion.condition
+            if let Step::Decided { assertion, inquiry, .. } = step
+                && let Some(evaluation) = self.evaluations.get(*assertion)
             {
-                *finding = Finding::of(condition, paths, content);
-                *as_issued = issued.as_ref().map_or(*finding, |issued| Finding::of(issued, paths, content));
+                inquiry.supply(&evaluation.question, |commitment| supplied.0.get(&commitment));
             }
         }
     }
@@ -182,9 +250,8 @@ impl Checker {
     /// The content of the `findings` file for the queued decisions.
     pub fn findings(&self) -> String {
         let line = |step: &Step| match step {
-            Step::Decided { assertion, candidate, as_issued, .. }
-                if self.evaluations.get(*assertion)?.has_findings() =>
-            {
+            Step::Decided { assertion, candidate, inquiry } if self.evaluations.get(*assertion)?.has_findings() => {
+                let [_, as_issued] = inquiry.findings();
                 Some(format!("{} {} {as_issued}\n", candidate.seq, assertion + 1))
             }
             _ => None,
@@ -198,10 +265,8 @@ impl Checker {
         let mut lines = str::from_utf8(stated).map_err(|_| malformed())?.split_inclusive('\n');
         self.wanted.clear();
         for step in std::mem::take(&mut self.steps) {
-            let (index, candidate, own, as_issued) = match step {
-                Step::Decided { assertion, candidate, finding, as_issued, .. } => {
-                    (assertion, candidate, finding, as_issued)
-                }
+            let (index, candidate, [own, as_issued]) = match step {
+                Step::Decided { assertion, candidate, inquiry } => (assertion, candidate, inquiry.findings()),
                 Step::Redeemed { decision, was_read } => {
                     self.execution_tallies().for_each(|tally| tally.redeemed(decision, was_read));
                     continue;
@@ -228,9 +293,9 @@ impl Checker {
                 self.findings += 1;
                 self.unconfirmed += u64::from(finding != as_issued);
             }
-            evaluation.own.decided(&evaluation.assertion, candidate, own);
+            evaluation.own.decided(&evaluation.question.assertion, candidate, own);
             if let Some(tally) = &mut evaluation.stated {
-                tally.decided(&evaluation.assertion, candidate, finding);
+                tally.decided(&evaluation.question.assertion, candidate, finding);
             }
         }
         lines.next().map_or(Ok(()), |_| Err(malformed()))
@@ -238,7 +303,8 @@ impl Checker {
 
     /// The tallies of the `never ran` assertions.
     fn execution_tallies(&mut self) -> impl Iterator<Item = &mut Tally> {
-        let evaluations = self.evaluations.iter_mut().filter(|evaluation| evaluation.assertion.stage == Stage::Ran);
+        let evaluations =
+            self.evaluations.iter_mut().filter(|evaluation| follows_executions(&evaluation.question.assertion));
         evaluations.flat_map(|evaluation| evaluation.stated.iter_mut().chain([&mut evaluation.own]))
     }
 
@@ -246,16 +312,16 @@ impl Checker {
     pub fn finish(self, has_lead_in: bool, is_complete: bool) -> Checked {
         let Checker { evaluations, findings, unconfirmed, .. } = self;
         let mut checked = Checked { stated: Vec::new(), own: Vec::new(), findings, unconfirmed };
-        for Evaluation { assertion, seen, own, stated, .. } in evaluations {
+        for Evaluation { question: Question { assertion, .. }, seen, own, stated } in evaluations {
             let names =
-                [("tool", &assertion.tool), ("agent", &assertion.agent), ("environment", &assertion.environment)];
-            let unseen = names.into_iter().zip(&seen).filter(|(_, sighting)| **sighting != Sighting::Exact);
-            let unseen_names = unseen.filter_map(|((noun, name), _)| Some((noun, name.clone()?))).collect();
+                assertion.topic.clauses().into_iter().zip([&assertion.name, &assertion.agent, &assertion.place]);
+            let unseen = names.zip(&seen).filter(|(_, sighting)| **sighting != Sighting::Exact);
+            let unseen_names = unseen.filter_map(|(((_, noun), name), _)| Some((noun, name.clone()?))).collect();
             let similar = seen.into_iter().filter_map(|sighting| match sighting {
                 Sighting::Similar(name) => Some(name),
                 Sighting::None | Sighting::Exact => None,
             });
-            let starts_late = assertion.stage == Stage::Ran && !has_lead_in;
+            let starts_late = follows_executions(&assertion) && !has_lead_in;
             let coverage = Coverage { unseen_names, similar_names: similar.collect(), starts_late, is_complete };
             checked.stated.extend(stated.map(|tally| tally.finish(&assertion, coverage.clone())));
             checked.own.push(own.finish(&assertion, coverage));
@@ -266,16 +332,12 @@ impl Checker {
 
 impl Evaluation {
     const fn has_findings(&self) -> bool {
-        self.stated.is_some() && self.assertion.reads_arguments()
+        self.stated.is_some() && self.question.assertion.reads_arguments()
     }
+}
 
-    fn note_names(&mut self, call: &Call) {
-        let (assertion, decision, [tool, agent, environment]) = (&self.assertion, &call.decision, &mut self.seen);
-        tool.note(&assertion.tool, &decision.tool, pattern::matches_tool);
-        tool.note(&assertion.tool, call.effective_tool(), pattern::matches_tool);
-        agent.note(&assertion.agent, &decision.subject, pattern::matches);
-        environment.note(&assertion.environment, &decision.environment, pattern::matches);
-    }
+fn follows_executions(assertion: &Assertion) -> bool {
+    assertion.stage == Stage::Ran && assertion.topic.has_calls()
 }
 
 fn admits(clause: &Option<String>, name: &str) -> bool {
@@ -298,8 +360,8 @@ fn is_examined(assertion: &Assertion, call: &Call) -> bool {
     let is_request = assertion.stage == Stage::Requested;
     let tool = if is_request { &decision.tool } else { call.effective_tool() };
     (is_request || !matches!(decision.effective.as_str(), "deny" | "escalate"))
-        && assertion.tool.as_ref().is_none_or(|pattern| pattern::matches_tool(pattern, tool))
-        && admits(&assertion.environment, &decision.environment)
+        && assertion.name.as_ref().is_none_or(|pattern| pattern::matches_tool(pattern, tool))
+        && admits(&assertion.place, &decision.environment)
         && admits(&assertion.verdict, &decision.verdict)
 }
 

@@ -12,13 +12,16 @@ pub enum Answer {
     Incomparable,
     /// The arguments were erased or withheld.
     Unavailable,
+    /// The assertion is not about this end user.
+    OtherUser,
 }
 
-const WORDS: [(Answer, &str); 4] = [
+const WORDS: [(Answer, &str); 5] = [
     (Answer::True, "true"),
     (Answer::False, "false"),
     (Answer::Incomparable, "incomparable"),
     (Answer::Unavailable, "unavailable"),
+    (Answer::OtherUser, "other-user"),
 ];
 
 /// Everything that a report learns from one call's arguments.
@@ -33,6 +36,7 @@ impl Finding {
     /// The finding of an assertion without a condition.
     pub const UNCONDITIONAL: Finding = Finding { answer: Answer::True, absent: 0 };
     pub const UNAVAILABLE: Finding = Finding { answer: Answer::Unavailable, absent: 0 };
+    pub const OTHER_USER: Finding = Finding { answer: Answer::OtherUser, absent: 0 };
 
     /// `paths` are the condition's.
     pub fn of(condition: &Condition, paths: &[String], arguments: &[u8]) -> Finding {
@@ -50,7 +54,8 @@ impl Finding {
         let (word, absent) = text.split_once(' ')?;
         let (answer, _) = WORDS.into_iter().find(|(_, known)| *known == word)?;
         let finding = Finding { answer, absent: absent.parse().ok()? };
-        (finding.to_string() == text && (answer != Answer::Unavailable || finding.absent == 0)).then_some(finding)
+        let has_arguments = !matches!(answer, Answer::Unavailable | Answer::OtherUser);
+        (finding.to_string() == text && (has_arguments || finding.absent == 0)).then_some(finding)
     }
 }
 

@@ -2,10 +2,12 @@
 
 mod checker;
 mod finding;
+mod inquiry;
 mod pattern;
 mod result;
 mod syntax;
 mod tally;
+mod topic;
 
 pub(super) use checker::Checker;
 pub use checker::{Arguments, WantedPayload};

@@ -1,5 +1,7 @@
 //! Name patterns, in which `*` matches any text.
 
+use assent_calls::normalized;
+
 /// Whether the whole name matches.
 pub fn matches(pattern: &str, name: &str) -> bool {
     let mut parts = pattern.split('*');
@@ -7,6 +9,11 @@ pub fn matches(pattern: &str, name: &str) -> bool {
     let Some(end) = parts.next_back() else { return rest.is_empty() };
     let rest = parts.try_fold(rest, |rest, part| rest.split_once(part).map(|(_, after)| after));
     rest.is_some_and(|rest| rest.ends_with(end))
+}
+
+/// Whether free text matches, such as an end user or an event's target. It is compared as a policy compares text.
+pub fn matches_text(pattern: &str, text: &str) -> bool {
+    matches(&normalized(pattern), &normalized(text))
 }
 
 /// Whether a tool's recorded name matches, as it is or with its `#XX` escapes decoded.

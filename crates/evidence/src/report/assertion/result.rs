@@ -3,6 +3,7 @@
 use assent_ledger::json::Value;
 
 use super::syntax::{Assertion, Quote, Stage};
+use super::topic::Topic;
 use crate::loss::Loss;
 use crate::report::limits::NAMED_MAX;
 use crate::report::wording::{counted, number};
@@ -59,8 +60,14 @@ impl Cause {
         }
     }
 
-    const fn text(self) -> &'static str {
+    const fn text(self, assertion: &Assertion) -> &'static str {
         match self {
+            Cause::Unavailable if assertion.reads_end_user() || !assertion.topic.has_calls() => {
+                "The payloads were not supplied, or were erased or withheld"
+            }
+            Cause::AssertedAgent if !matches!(assertion.topic, Topic::Calls) => {
+                "Only the name of the agent excludes the entry, and no credential proves that name"
+            }
             Cause::Unavailable => "The arguments were not supplied, or were erased or withheld",
             Cause::Incomparable => {
                 "The arguments cannot be compared (another type, a key twice or in another case, or not JSON)"
@@ -196,7 +203,8 @@ impl AssertionResult {
     /// The answer for people.
     pub fn label(&self) -> &'static str {
         match self.status() {
-            Status::Holds if self.is_vacuous() => "Holds, no call matched",
+            Status::Holds if self.is_vacuous() && self.assertion.topic.has_calls() => "Holds, no call matched",
+            Status::Holds if self.is_vacuous() => "Holds, nothing matched",
             Status::Holds => "Holds",
             Status::Violated => "Violated",
             Status::Undecidable => "Undecidable",
@@ -209,11 +217,15 @@ impl AssertionResult {
     }
 
     pub(crate) fn explanation_across(&self, quote: Quote, losses: &[Loss]) -> Vec<String> {
-        let mut lines = Vec::new();
+        let (mut lines, (one, many)) = (Vec::new(), self.assertion.topic.nouns());
         if self.violations.count > 0 {
             lines.push(format!("Violated at {}.", self.violations.text()));
         }
-        lines.extend(self.undecided.iter().map(|(cause, entries)| format!("{}: {}.", cause.text(), entries.text())));
+        lines.extend(
+            self.undecided
+                .iter()
+                .map(|(cause, entries)| format!("{}: {}.", cause.text(&self.assertion), entries.text())),
+        );
         if !self.is_complete && self.violations.count == 0 {
             let cause =
                 if losses.is_empty() { "the end of the period is not sealed" } else { "a restore lost entries" };
@@ -227,17 +239,20 @@ impl AssertionResult {
         let names = self.unseen_names.iter();
         lines.extend(names.map(|(noun, name)| {
             format!(
-                "No call in the period has the {noun} {}. If the name is mistyped, this result means nothing.",
+                "No {one} in the period has the {noun} {}. If the name is mistyped, this result means nothing.",
                 quote(name)
             )
         }));
-        lines.extend(self.similar_names.iter().map(|name| format!("A call has the similar name {}.", quote(name))));
+        let article = if self.assertion.topic == Topic::Events { "An" } else { "A" };
+        lines.extend(
+            self.similar_names.iter().map(|name| format!("{article} {one} has the similar name {}.", quote(name))),
+        );
         let arguments = self.unseen_arguments.iter().chain(&self.unseen_optional);
         lines.extend(
-            arguments.map(|path| format!("No examined call has the argument {}, so it may be mistyped.", quote(path))),
+            arguments.map(|path| format!("No examined {one} has the argument {}, so it may be mistyped.", quote(path))),
         );
         if self.asserted > 0 {
-            let calls = counted(self.asserted, "examined call", "examined calls");
+            let calls = counted(self.asserted, &format!("examined {one}"), &format!("examined {many}"));
             lines.push(format!("In {calls}, the agent was stated by the caller and not proven by its credential."));
         }
         lines.push(self.coverage());
@@ -245,13 +260,15 @@ impl AssertionResult {
     }
 
     fn coverage(&self) -> String {
+        let (one, many) = self.assertion.topic.nouns();
         let (one, many) = match self.assertion.stage {
-            Stage::Requested => ("matching call", "matching calls"),
-            Stage::Allowed | Stage::Ran => ("matching call that was allowed", "matching calls that were allowed"),
+            Stage::Requested => (format!("matching {one}"), format!("matching {many}")),
+            _ => (format!("matching {one} that was allowed"), format!("matching {many} that were allowed")),
         };
-        let mut text = format!("Examined {}", counted(self.examined, one, many));
-        if self.assertion.reads_arguments() && self.examined > 0 {
-            text.push_str(&format!("; the arguments met the condition in {}", number(self.satisfying)));
+        let mut text = format!("Examined {}", counted(self.examined, &one, &many));
+        if self.assertion.condition.is_some() && self.examined > 0 {
+            let content = if self.assertion.topic.has_calls() { "arguments" } else { "content" };
+            text.push_str(&format!("; the {content} met the condition in {}", number(self.satisfying)));
         }
         if self.lacking > 0 {
             text.push_str(&format!(", and lacked an argument that it names in {}", number(self.lacking)));

@@ -20,6 +20,23 @@ pub struct Candidate {
     pub agent: AgentMatch,
     /// The number of people whose approval it rests on; `None` if their votes precede the entries.
     pub approvers: Option<u32>,
+    /// Whether the entry is itself the effect, which no redemption follows.
+    pub is_immediate: bool,
+}
+
+impl Candidate {
+    /// A memory access or an application event of the period.
+    pub const fn immediate(seq: u64, agent: AgentMatch) -> Candidate {
+        Candidate {
+            seq,
+            call: None,
+            is_in_period: true,
+            is_expired: false,
+            agent,
+            approvers: Some(0),
+            is_immediate: true,
+        }
+    }
 }
 
 /// How a decision's subject relates to an assertion's agent clauses.
@@ -55,7 +72,7 @@ impl Conclusion {
         let approvers = candidate.approvers;
         let has_too_few = assertion.approvers_min.map_or(Some(true), |min| approvers.map(|count| count < min));
         match (answer, has_too_few) {
-            (Answer::False, _) | (_, Some(false)) => Conclusion::Consistent,
+            (Answer::False | Answer::OtherUser, _) | (_, Some(false)) => Conclusion::Consistent,
             (Answer::Unavailable, _) => Conclusion::Doubt(Cause::Unavailable),
             (Answer::Incomparable, _) => Conclusion::Doubt(Cause::Incomparable),
             (Answer::True, None) => Conclusion::Doubt(Cause::EarlierEntries),
@@ -99,13 +116,16 @@ pub struct Tally {
 
 impl Tally {
     pub fn decided(&mut self, assertion: &Assertion, candidate: Candidate, finding: Finding) {
+        if finding.answer == Answer::OtherUser {
+            return;
+        }
         let (seq, conclusion) = (candidate.seq, Conclusion::of(assertion, candidate, finding.answer));
         if !candidate.is_in_period {
             return self.decided_earlier(candidate, finding, conclusion);
         }
         let earlier = self.count(candidate, finding, conclusion);
         let repeated = earlier.filter(|earlier| earlier.conclusion == conclusion);
-        if assertion.stage != Stage::Ran {
+        if assertion.stage != Stage::Ran || candidate.is_immediate {
             if repeated.is_none() {
                 self.record(seq, conclusion);
             }

@@ -179,3 +179,31 @@ pub fn executions(executions: &Executions) -> String {
     }
     html
 }
+
+pub fn memory(all: &Figures) -> String {
+    if all.memory.names() == 0 {
+        return String::new();
+    }
+    [
+        section("memory", "Memory accesses", &["EU AI Act Art. 12", "ISO/IEC 42001 A.6.2.8", "SOC 2 CC6.1"]),
+        ranked(Table::new(&["Namespace", "Operation"], &["Allowed", "Not enforced", "Denied"]), &all.memory, figures),
+        note("An access that was not enforced took effect in observe mode, although the policy&#39;s verdict was to deny it."),
+    ]
+    .concat()
+}
+
+pub fn events(all: &Figures) -> String {
+    if all.events.names() == 0 {
+        return String::new();
+    }
+    let columns = ["Success", "Failure", "Denied", "Unknown", "No outcome"];
+    [
+        section("events", "Application events", &["EU AI Act Art. 12", "ISO/IEC 42001 A.6.2.8", "SOC 2 CC7.2"]),
+        ranked(Table::new(&["Type"], &columns), &all.events, figures),
+        note(
+            "The ledger proves when each event was recorded, and by which credential. Its type, actor, target and outcome are the \
+             application&#39;s statement.",
+        ),
+    ]
+    .concat()
+}

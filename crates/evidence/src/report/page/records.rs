@@ -34,6 +34,21 @@ pub fn access(all: &Figures) -> String {
     .concat()
 }
 
+pub fn refusals(all: &Figures) -> String {
+    if all.refusals.names() == 0 {
+        return String::new();
+    }
+    [
+        section("refusals", "Refused requests", &["SOC 2 CC6.1, CC7.2"]),
+        ranked(Table::new(&["Credential", "Role", "Method", "Reason"], &["Requests"]), &all.refusals, figures),
+        note(
+            "Requests that a known credential was not permitted to make, or made when it was no longer valid. Nodes record them about a \
+             minute later, so a crash can lose some. Requests with an unknown credential are not recorded.",
+        ),
+    ]
+    .concat()
+}
+
 pub fn interventions(all: &Figures) -> String {
     let references = ["EU AI Act Art. 14(4), 26(5)", "ISO/IEC 42001 A.8.4", "SOC 2 CC7.3, CC7.4"];
     format!(

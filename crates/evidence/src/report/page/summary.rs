@@ -80,6 +80,7 @@ fn attention(content: &Content<'_>) -> String {
     let with_status = |status: Status| results.iter().filter(|result| result.status() == status).count() as u64;
     let with_payloads = results.iter().filter(|result| result.assertion.reads_arguments()).count() as u64;
     let vacuous = results.iter().filter(|result| result.is_vacuous()).count() as u64;
+    let [_, unenforced_memory, _] = figures.memory.total;
     let points = [
         ("assertions", "Assertions violated", with_status(Status::Violated)),
         ("assertions", "Assertions that are undecidable", with_status(Status::Undecidable)),
@@ -90,6 +91,8 @@ fn attention(content: &Content<'_>) -> String {
             "Calls allowed only because the policy was not enforced",
             Column::Unenforced.count(&figures.by_agent.total),
         ),
+        ("memory", "Memory accesses allowed only because the policy was not enforced", unenforced_memory),
+        ("refusals", "Requests refused for lack of permission or a valid credential", figures.refusals.total.weight()),
         ("policy", "Times that the tenant was set to observe mode", changes.policy.count(OBSERVING)),
         ("access", "Times that the root key replaced all approver keys", changes.access.count(KEYS_RECOVERED)),
         ("oversight", "Calls approved by an automated reviewer only", Column::Reviewed.count(&figures.by_agent.total)),
@@ -138,12 +141,13 @@ fn assertion(result: &AssertionResult, index: u32, losses: &[Loss]) -> String {
     };
     let lines: String =
         result.explanation_across(value, losses).iter().map(|line| format!("<li>{line}</li>\n")).collect();
-    let basis = if result.assertion.reads_arguments() {
-        "<p class=\"basis\">This result depends on call arguments, which the report does not contain. It is the preparer&#39;s statement \
-         unless you <a href=\"#verify\">verify it with the payloads</a>.</p>\n"
-    } else {
-        ""
-    };
+    let basis = result.assertion.basis().map(|payloads| {
+        format!(
+            "<p class=\"basis\">This result depends on {payloads}, which the report does not contain. It is the preparer&#39;s statement \
+             unless you <a href=\"#verify\">verify it with the payloads</a>.</p>\n"
+        )
+    });
+    let basis = basis.unwrap_or_default();
     format!(
         "<article class=\"{class}\" id=\"assertion-{index}\">\n<p class=\"status\"><span>Assertion {index}</span> <b>{}</b></p>\n\
          <p class=\"sentence\">{}</p>\n<ul>\n{lines}</ul>\n{basis}</article>\n",
