@@ -3,6 +3,7 @@
 //! The crate is pure: the command line, the console's index, reports and the offline verifier get the same calls from the same entries. Give the
 //! entries to a [`CallTracker`], and read each call's [`CallState`] from the [`CallRecord`]s that it returns.
 
+mod amounts;
 mod approval;
 pub mod as_text;
 pub mod body;
@@ -22,6 +23,7 @@ mod tracker;
 mod void;
 mod votes;
 
+pub use amounts::{Amount, Amounts};
 pub use approval::{Approval, Vote};
 pub use body::Body;
 pub use call::{Call, verdict_text};

@@ -29,6 +29,13 @@ pub const PATH_STEPS_MAX: usize = 16;
 /// Digits in the exponent of a condition's number. Arguments have no such limit.
 pub const EXPONENT_DIGITS_MAX: usize = 9;
 
+/// Amounts that are read from one call.
+pub const AMOUNTS_PER_CALL_MAX: usize = 8;
+/// Digits of an amount before its decimal point.
+pub const AMOUNT_DIGITS_MAX: usize = 20;
+/// Digits after it.
+pub const AMOUNT_DECIMALS_MAX: usize = 9;
+
 /// Texts in one search.
 pub const SEARCH_TEXTS_MAX: usize = 32;
 /// Bytes in a search text.

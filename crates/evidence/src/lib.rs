@@ -10,6 +10,7 @@ mod error;
 mod links;
 mod loss;
 mod names;
+pub mod packed;
 mod persons;
 mod proven;
 mod record;
@@ -37,7 +38,7 @@ pub use statement::{PageFormat, REASON_BYTES_MAX, Statement};
 pub const PAGE: &str = "index.html";
 /// Start of the element that names a page's format. Pages from before formats were versioned do not contain it.
 pub const FORMAT_ELEMENT: &str = "<meta name=\"generator\"";
-/// Maximum number of entries and payloads in a directory. The signed list has to fit in one note.
+/// Maximum number of entries and payloads that have a file each. The signed list has to fit in one note; see [`packed`].
 pub const FILES_MAX: usize = 7_000;
 
 /// Whether a character has to be shown by its code point; see [`assent_calls::is_hidden`].

@@ -15,9 +15,12 @@ use assent_ledger::tlog_proof::TlogProof;
 use assent_ledger::witness::{self, AttestationName};
 
 use crate::error::EvidenceError;
+use crate::packed;
 use crate::record::{Record, kind};
 use crate::statement::Statement;
 use crate::{Files, PAGE};
+
+const UNDEFINED: &str = "this file is not part of an evidence directory";
 
 /// The part of a directory that the root key vouches for.
 #[derive(Debug, Clone)]
@@ -38,9 +41,18 @@ impl Proven {
     /// Verifies every file except the page and the signed list. A file that the format does not define is an error, because a reader
     /// would take it for verified.
     pub fn verify(origin: &Origin, root_key: &PublicKey, files: &Files) -> Result<Proven, EvidenceError> {
-        let mut proven = Proven::verify_proofs(origin, root_key, files, &[PAYLOADS], &[SALTS])?;
+        let directories = [&packed::DIRECTORIES[..], &[PAYLOADS]].concat();
+        let mut proven = Proven::verify_proofs(origin, root_key, files, &directories, &[SALTS])?;
+        packed::read_chain(files, &mut proven.records)?;
         proven.payloads = payloads(files, required(files, SALTS)?, &proven.records)?;
-        Ok(proven)
+        match packed::DIRECTORIES.into_iter().flat_map(|name| files_in(files, name)).next() {
+            Some((path, ..)) if !proven.is_packed() => Err(EvidenceError::file(path, UNDEFINED)),
+            _ => Ok(proven),
+        }
+    }
+
+    pub(crate) fn is_packed(&self) -> bool {
+        packed::is_packed(self.records.len() + self.payloads.len())
     }
 
     /// Like [`Proven::verify`], for the files of a report other than its chain and findings. A report has no payloads.
@@ -60,7 +72,7 @@ impl Proven {
             None => [CONTENTS, KEYS, PAGE].contains(&path) || other_files.contains(&path),
         };
         if let Some(path) = files.keys().find(|path| !is_defined(path)) {
-            return Err(EvidenceError::file(path, "this file is not part of an evidence directory"));
+            return Err(EvidenceError::file(path, UNDEFINED));
         }
         let keyring = keyring(origin, root_key, required(files, KEYS)?)?;
         let (checkpoint, records) = entries(files, &keyring)?;
@@ -171,6 +183,9 @@ fn payloads(files: &Files, listed: &[u8], records: &[Record]) -> Result<BTreeMap
         let commitment = commitment.ok_or_else(|| EvidenceError::file(path, "no entry commits to this content"))?;
         payloads.insert(commitment, bytes.to_vec());
     }
+    packed::read_packs(files, |commitment, bytes| {
+        committed.contains(&commitment) && payloads.insert(commitment, bytes).is_none()
+    })?;
     match salts.keys().find(|commitment| !payloads.contains_key(commitment)) {
         Some(commitment) => Err(EvidenceError::Missing(format!("{PAYLOADS}/{commitment}"))),
         None => Ok(payloads),

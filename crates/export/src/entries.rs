@@ -7,18 +7,19 @@ use crate::error::ExportError;
 
 /// The entries that pass a filter.
 pub async fn list(reader: &TenantReader, filter: impl FnMut(&Record) -> bool) -> Result<Vec<Record>, ExportError> {
-    collect(&mut reader.entries().await?, filter).await
+    collect(&mut reader.entries().await?, FILES_MAX, filter).await
 }
 
-/// The same, from an open listing.
+/// The same, from an open listing. More than `max` are an error.
 pub async fn collect(
     entries: &mut Entries,
+    max: usize,
     mut filter: impl FnMut(&Record) -> bool,
 ) -> Result<Vec<Record>, ExportError> {
     let mut found = Vec::new();
     while let Some(record) = parse(entries.next().await?)? {
         found.extend(filter(&record).then_some(record));
-        check_size(found.len())?;
+        check_size(found.len(), max, "such entries")?;
     }
     Ok(found)
 }
@@ -41,12 +42,10 @@ pub fn parse(entry: Option<v1::EntryRecord>) -> Result<Option<Record>, ExportErr
         .map_err(|e| ExportError::Failed(format!("entry {} is malformed: {e}", entry.seq)))
 }
 
-/// Rejects more entries and payloads than a directory can list.
-pub fn check_size(files: usize) -> Result<(), ExportError> {
-    if files <= FILES_MAX {
+/// Rejects a directory that is too large.
+pub fn check_size(count: usize, max: usize, unit: &str) -> Result<(), ExportError> {
+    if count <= max {
         return Ok(());
     }
-    let text =
-        format!("a directory holds at most {FILES_MAX} entries and payloads; narrow it with --since and --until");
-    Err(ExportError::Request(text))
+    Err(ExportError::Request(format!("a directory holds at most {max} {unit}; narrow it with --since and --until")))
 }

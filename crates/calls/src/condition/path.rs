@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use super::arguments::{self, Found};
 use super::parse::{ConditionError, parse_path};
-use super::syntax::Path;
+use super::syntax::{Path, Step};
 use super::text::Reading;
 use super::truth::{Cause, Truth};
 
@@ -15,6 +15,10 @@ use super::truth::{Cause, Truth};
 pub struct ArgumentPath(Path);
 
 impl ArgumentPath {
+    pub(crate) fn of_key(key: &str) -> ArgumentPath {
+        ArgumentPath(Path(vec![Step::Key(key.to_owned())]))
+    }
+
     /// The value's JSON text as it was recorded; `None` if it is missing or null.
     pub fn select<'a>(&self, arguments: &'a [u8]) -> Result<Option<&'a str>, Cause> {
         let (root, selected) = (arguments::parse(arguments).ok_or(Cause::NotJson)?, Cell::new(None));

@@ -28,6 +28,7 @@ pub(crate) use figures::Column;
 pub use period::{calendar_name, calendar_period};
 pub use reporter::{Report, Reporter};
 pub use statement::ReportStatement;
+pub(crate) use wording::counted;
 
 /// The path of the chain file with this index, from 0.
 pub fn chain_path(index: usize) -> String {

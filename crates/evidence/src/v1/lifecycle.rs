@@ -7,7 +7,7 @@ use super::events::{self, Headline, PEOPLE, caller};
 use super::html::{Facts, value};
 use super::people::{self, Voters};
 use crate::record::{Record, items, kind};
-use crate::report::Column;
+use crate::report::{Column, counted};
 
 /// Like [`events::describe`], with the entries of kernel version 13.
 pub fn describe(record: &Record, decisions: &Decisions<'_>, voters: &Voters, facts: &mut Facts) -> Headline {
@@ -30,6 +30,15 @@ pub fn describe(record: &Record, decisions: &Decisions<'_>, voters: &Voters, fac
     }
     let (tool, is_accepted) = (value(record.text("tool")), record.text("verdict") == "allow");
     let sentence = match record.kind.as_str() {
+        kind::APPLICATION_EVENT => format!(
+            "An application recorded an event of type {}. The ledger does not confirm its fields.",
+            value(record.text("type"))
+        ),
+        kind::REQUESTS_REFUSED => format!(
+            "The ledger refused {} of credential {}.",
+            counted(record.count(), "request", "requests"),
+            value(record.text("credential"))
+        ),
         kind::DECISION if record.effect("resumes").is_some() => {
             format!("{} resumed its suspended call to {tool}, on the terms of the earlier decision.", caller(record))
         }
@@ -61,6 +70,7 @@ pub fn describe(record: &Record, decisions: &Decisions<'_>, voters: &Voters, fac
 pub fn label(role: &str) -> Option<&'static str> {
     match role {
         "end_user" => Some("The end user, as stated by the caller"),
+        "data" => Some("The event&#39;s data"),
         "name" => Some("Display name"),
         "question" => Some("The approver&#39;s question"),
         "answer" => Some("The agent&#39;s answer"),

@@ -14,6 +14,7 @@ mod reasons;
 mod signatures;
 mod style;
 mod summary;
+mod totals;
 
 use std::collections::BTreeSet;
 
@@ -31,7 +32,7 @@ use crate::proven::Proven;
 use crate::record::{Record, kind};
 use crate::scope::{Completeness, Scope, Selector, Subject};
 use crate::statement::{PageFormat, Statement};
-use crate::{FORMAT_ELEMENT, Page};
+use crate::{FILES_MAX, FORMAT_ELEMENT, Page};
 
 pub fn render(proven: &Proven, statement: &Statement, losses: &[Loss]) -> Result<Page, EvidenceError> {
     let selector = &statement.selector;
@@ -49,7 +50,7 @@ pub fn render(proven: &Proven, statement: &Statement, losses: &[Loss]) -> Result
     if let Some(other) = proven.payloads.keys().find(|it| !commitments.contains(it) && !names.contains(it)) {
         return Err(EvidenceError::file(&format!("{PAYLOADS}/{other}"), "its entry is outside the stated period"));
     }
-    let payloads = Payloads::new(&proven.payloads, &scope.timeline, is_v4);
+    let payloads = Payloads::new(proven, &scope.timeline, is_v4);
     let presences = || commitments.iter().map(|commitment| payloads.presence(commitment));
     let mut page = Page {
         html: head(proven, statement),
@@ -62,14 +63,22 @@ pub fn render(proven: &Proven, statement: &Statement, losses: &[Loss]) -> Result
         altered: signatures.different.clone(),
     };
     let decisions = Decisions::new(statement.format, &scope.timeline);
-    page.html.push_str(&summary::html(selector, &scope, &decisions, &page, losses));
+    page.html.push_str(&summary::html(selector, &scope, &decisions, (&page, &payloads), losses));
     page.html.extend(shows_keys.then(|| signatures.summary_html()));
     page.html.push_str("<h2>What happened</h2>\n");
     if scope.timeline.is_empty() && losses.is_empty() {
         page.html.push_str("<p>The ledger recorded nothing for this tenant in this period.</p>\n");
     }
     let voters = Voters::new(&scope.names, &scope.timeline, &payloads);
-    page.html.extend(scope.timeline.iter().map(|it| entry(it, selector, &decisions, &voters, &payloads, &signatures)));
+    let listed = scope.timeline.iter().take(if is_v4 { FILES_MAX } else { usize::MAX });
+    if listed.len() < page.entries {
+        page.html.push_str(&format!(
+            "<p class=\"box people\"><strong>Only the first {FILES_MAX} of {} entries are shown below.</strong> The summary covers all of \
+             them. The directories <kbd>chain</kbd> and <kbd>packs</kbd> contain the others and their content.</p>\n",
+            page.entries
+        ));
+    }
+    page.html.extend(listed.map(|it| entry(it, selector, &decisions, &voters, &payloads, &signatures)));
     page.html.extend(shows_keys.then(|| signatures.keys_html(&selector.tenant)));
     page.html.push_str(&policies(&scope, &payloads));
     page.html.push_str(&closing::html(statement, &proven.checkpoint));

@@ -8,6 +8,7 @@ use assent_ledger::hash::Hash;
 
 use super::html::{block, entry_link, escape_lines, value};
 use super::{json, lifecycle};
+use crate::proven::Proven;
 use crate::record::{Record, kind};
 
 /// Longer payloads are truncated on the page.
@@ -21,6 +22,7 @@ pub struct Payloads<'a> {
     /// Position of the erasure entry by commitment.
     erasures: BTreeMap<Hash, u64>,
     is_v4: bool,
+    is_packed: bool,
 }
 
 /// Whether the directory contains a payload.
@@ -33,9 +35,10 @@ pub enum Presence<'a> {
 }
 
 impl<'a> Payloads<'a> {
-    pub fn new(included: &'a BTreeMap<Hash, Vec<u8>>, timeline: &[&Record], is_v4: bool) -> Self {
+    pub fn new(proven: &'a Proven, timeline: &[&Record], is_v4: bool) -> Self {
         let erasures = timeline.iter().filter(|record| record.kind == kind::ERASED);
-        Payloads { included, erasures: erasures.filter_map(|r| Some((r.hash("commitment")?, r.seq))).collect(), is_v4 }
+        let erasures = erasures.filter_map(|r| Some((r.hash("commitment")?, r.seq))).collect();
+        Payloads { included: &proven.payloads, erasures, is_v4, is_packed: is_v4 && proven.is_packed() }
     }
 
     pub fn presence(&self, commitment: &Hash) -> Presence<'a> {
@@ -56,7 +59,7 @@ impl<'a> Payloads<'a> {
             };
             let content = match self.presence(&payload.commitment) {
                 Presence::Included(_) if TECHNICAL.contains(&&*payload.role) => continue,
-                Presence::Included(bytes) => content(bytes, &payload.commitment),
+                Presence::Included(bytes) => content(bytes, &payload.commitment, self.is_packed),
                 Presence::Erased(seq) => absent(&format!("<strong>Erased later</strong>; see {}.", entry_link(seq))),
                 Presence::Withheld => absent("<strong>Withheld.</strong> The preparer did not include this content."),
             };
@@ -96,9 +99,10 @@ fn label(record: &Record, role: &str) -> String {
     label.to_owned()
 }
 
-fn content(bytes: &[u8], commitment: &Hash) -> String {
+fn content(bytes: &[u8], commitment: &Hash, is_packed: bool) -> String {
     let note = |text: &str| {
-        let file = format!("All {} bytes are in the file {PAYLOADS}/{commitment}", bytes.len());
+        let place = if is_packed { "the directory packs, under ".to_owned() } else { format!("the file {PAYLOADS}/") };
+        let file = format!("All {} bytes are in {place}{commitment}", bytes.len());
         format!("<p class=\"absent\"><strong>{text}</strong> <small>{file}</small></p>\n")
     };
     let Ok(text) = str::from_utf8(bytes) else { return note("This content is not text and cannot be shown here.") };

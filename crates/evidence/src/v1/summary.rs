@@ -7,19 +7,29 @@ use assent_calls::Validity;
 use super::decisions::Decisions;
 use super::events::{caller, is_unenforced, verdict};
 use super::html::{Facts, count, exact_time, time, value};
-use super::lifecycle;
+use super::payloads::Payloads;
+use super::{lifecycle, totals};
 use crate::Page;
 use crate::loss::{self, Loss};
-use crate::record::Record;
+use crate::record::{Record, kind};
 use crate::scope::{Completeness, Scope, Selector, Subject};
 
 /// With more calls than this, the summary gives only totals.
-const ROWS_MAX: usize = 40;
+pub const ROWS_MAX: usize = 40;
 
-pub fn html(selector: &Selector, scope: &Scope<'_>, decisions: &Decisions<'_>, page: &Page, losses: &[Loss]) -> String {
+pub fn html(
+    selector: &Selector,
+    scope: &Scope<'_>,
+    decisions: &Decisions<'_>,
+    (page, payloads): (&Page, &Payloads<'_>),
+    losses: &[Loss],
+) -> String {
     let calls = decisions.calls(&scope.timeline);
     let (automated, others): (Vec<&Record>, Vec<&Record>) =
         scope.timeline.iter().copied().partition(|record| decisions.states.is_some() && record.is_automated());
+    let is_event = |record: &&&Record| decisions.states.is_some() && record.kind == kind::APPLICATION_EVENT;
+    let events = scope.timeline.iter().filter(is_event).count();
+    let tracked: Vec<_> = calls.iter().filter_map(|call| decisions.call(call)).collect();
     let mut facts = Facts::default();
     facts
         .add("Period", period(selector))
@@ -28,12 +38,15 @@ pub fn html(selector: &Selector, scope: &Scope<'_>, decisions: &Decisions<'_>, p
         .add("Approvers&#39; votes", votes(&others, decisions.is_v1))
         .add("Automated reviewers&#39; votes", votes(&automated, false))
         .add("Votes that became void", discarded(decisions))
+        .add("Application events", if events == 0 { String::new() } else { events.to_string() })
         .add("Missing content", missing(page));
     format!(
-        "<h2>Summary</h2>\n{}{}{}",
+        "<h2>Summary</h2>\n{}{}{}{}{}",
         facts.html(),
         loss::html(losses).unwrap_or_else(|| completeness(selector, scope)),
-        table(&calls, &scope.timeline, decisions)
+        table(&calls, &scope.timeline, decisions, payloads),
+        totals::amounts(&tracked, payloads),
+        totals::approvers(&tracked),
     )
 }
 
@@ -159,7 +172,7 @@ fn outcomes<'a>(timeline: &[&'a Record]) -> BTreeMap<&'a str, &'static str> {
     outcomes
 }
 
-fn table(calls: &[&Record], timeline: &[&Record], decisions: &Decisions<'_>) -> String {
+fn table(calls: &[&Record], timeline: &[&Record], decisions: &Decisions<'_>, payloads: &Payloads<'_>) -> String {
     if calls.is_empty() || calls.len() > ROWS_MAX {
         return String::new();
     }
@@ -174,9 +187,10 @@ fn table(calls: &[&Record], timeline: &[&Record], decisions: &Decisions<'_>) -> 
         let other =
             call.effect("replacement_tool").filter(|_| tracked.is_some() && call.text("effective") == "compute");
         let other = other.and_then(|tool| tool.as_str()).map(|tool| format!(" &rarr; {}", value(tool)));
+        let (amounts, approvers) = tracked.map(|call| totals::of_call(call, payloads)).unwrap_or_default();
         let nothing = if call.text("effective") == "deny" { "&ndash;" } else { "nothing on this page" };
         format!(
-            "<tr><td><a href=\"#entry-{seq}\">{seq}</a></td><td>{}</td><td>{}<br>{}</td><td><strong>{}</strong></td><td>{}</td></tr>\n",
+            "<tr><td><a href=\"#entry-{seq}\">{seq}</a></td><td>{}</td><td>{}<br>{}{amounts}</td><td><strong>{}</strong>{approvers}</td><td>{}</td></tr>\n",
             time(requested_at),
             caller(call),
             value(call.text("tool")) + &other.unwrap_or_default(),

@@ -1,17 +1,20 @@
 //! Builds an evidence directory in memory: entries, their payloads and proofs, and the page.
 
+mod limits;
 mod selection;
 
 use std::collections::BTreeMap;
 
 use assent_evidence::{
-    Files, Loss, PAGE, Page, PageFormat, Proven, Selector, Statement, Subject, file_bytes_max, render_across,
-    salts_file,
+    FILES_MAX, Files, Loss, PAGE, Page, PageFormat, Proven, Selector, Statement, Subject, file_bytes_max, packed,
+    render_across, salts_file,
 };
 use assent_ledger::evidence::{CONTENTS, Listed, PAYLOADS, SALTS};
 use assent_ledger::hash::Hash;
 use assent_ledger::keys::SecretKey;
+use assent_sdk::{ClientError, VerifiedPayload};
 
+use self::limits::{BATCH_PAYLOADS_MAX, PAYLOADS_MIB_MAX};
 use self::selection::Selection;
 use crate::directory;
 use crate::entries::check_size;
@@ -57,9 +60,9 @@ pub async fn evidence(source: &Source, request: EvidenceRequest, key: &SecretKey
         *id = selection::decision_id(&entries, id).await?;
     }
     let selection = selection::select(&entries, &statement.selector, request.with_policy).await?;
-    let records: Vec<_> = selection.shown.values().chain(&selection.bounds).collect();
-    let mut files = payloads(source, &request, &selection).await?;
-    let warning = directory::add_proofs(source, &records, &mut statement, &mut files).await?;
+    let expired = selection.has_expired.then(|| "some entries of the run have expired and are omitted".to_owned());
+    let payloads = payloads(source, &request, &selection).await?;
+    let (mut files, warning) = files(source, selection, payloads, &mut statement).await?;
 
     // These are the verifier's own checks, so a directory that would not verify is never returned.
     let (origin, root_key) = source.pinned().await?;
@@ -74,7 +77,6 @@ pub async fn evidence(source: &Source, request: EvidenceRequest, key: &SecretKey
     let listed = files.iter().map(|(path, bytes)| Listed::new(path.clone(), bytes)).collect();
     files.insert(CONTENTS.to_owned(), directory::sign(origin, statement.to_lines(), listed, key)?);
     let (payloads, size) = (proven.payloads.len(), proven.checkpoint.size.0);
-    let expired = selection.has_expired.then(|| "some entries of the run have expired and are omitted".to_owned());
     let warnings = warning.into_iter().chain(expired).chain(losses.iter().map(Loss::to_string)).collect();
     Ok(Evidence { files, page, payloads, size, warnings })
 }
@@ -88,22 +90,69 @@ fn statement(request: &EvidenceRequest) -> Result<Statement, ExportError> {
     directory::statement(PageFormat::EvidenceV4, request.selector.clone(), &request.reason, &request.program)
 }
 
-/// The payload files and their salts. Erased payloads and those that the credential cannot read are left out.
-async fn payloads(source: &Source, request: &EvidenceRequest, selection: &Selection) -> Result<Files, ExportError> {
-    let wanted = selection.shown.values().flat_map(|record| {
+/// The selection's payloads. Erased payloads and those that the credential cannot read are left out.
+async fn payloads(
+    source: &Source,
+    request: &EvidenceRequest,
+    selection: &Selection,
+) -> Result<BTreeMap<Hash, VerifiedPayload>, ExportError> {
+    let (mut wanted, mut bytes) = (Vec::new(), 0);
+    for record in selection.selected.iter().chain(selection.related.values()) {
         let withholds_output = !request.unredacted && record.has_payload("output_redacted");
-        record.payloads.iter().filter(move |payload| !(withholds_output && payload.role == "output"))
-    });
-    let wanted: Vec<Hash> = wanted.map(|payload| payload.commitment).collect();
-    let (reader, mut files, mut salts) = (source.payloads(&request.selector.tenant), Files::new(), BTreeMap::new());
-    for commitment in wanted {
-        let Some(payload) = reader.payload(0, &commitment).await? else { continue };
-        salts.insert(commitment, payload.salt);
-        files.insert(format!("{PAYLOADS}/{commitment}"), payload.content);
-        check_size(selection.shown.len() + files.len())?;
+        for payload in record.payloads.iter().filter(|payload| !(withholds_output && payload.role == "output")) {
+            wanted.push(payload.commitment);
+            bytes += payload.length;
+        }
     }
+    check_size(usize::try_from(bytes >> 20).unwrap_or(usize::MAX), PAYLOADS_MIB_MAX, "MiB of payloads")?;
+    let (reader, mut payloads) = (source.payloads(&request.selector.tenant), BTreeMap::new());
+    for batch in wanted.chunks(BATCH_PAYLOADS_MAX) {
+        let found = match reader.payloads(batch).await {
+            // Other roles than admins and auditors read only their own payloads, one at a time.
+            Err(ClientError::Refused { .. }) => {
+                let mut found = Vec::new();
+                for commitment in batch {
+                    found.push(reader.payload(0, commitment).await?);
+                }
+                found
+            }
+            found => found?,
+        };
+        payloads.extend(batch.iter().zip(found).filter_map(|(commitment, payload)| Some((*commitment, payload?))));
+    }
+    Ok(payloads)
+}
+
+/// The files with the entries, their proofs and their payloads, and a warning if attestations are missing.
+async fn files(
+    source: &Source,
+    Selection { selected, mut related, bounds, .. }: Selection,
+    payloads: BTreeMap<Hash, VerifiedPayload>,
+    statement: &mut Statement,
+) -> Result<(Files, Option<String>), ExportError> {
+    let (mut files, mut salts) = (Files::new(), BTreeMap::new());
+    // A bound can also be a related entry, such as an activation.
+    related.extend(bounds.into_iter().map(|record| (record.seq, record)));
+    let is_packed = packed::is_packed(selected.len() + related.len() + payloads.len());
+    if is_packed {
+        packed::add_packs(&mut files, payloads.into_values().map(|payload| (payload.salt, payload.content)));
+    } else {
+        for (commitment, payload) in payloads {
+            salts.insert(commitment, payload.salt);
+            files.insert(format!("{PAYLOADS}/{commitment}"), payload.content);
+        }
+    }
+    // Only a period's entries are consecutive, so that the last one proves the others.
+    let mut chained = 0;
+    if is_packed && statement.selector.subject == Subject::Period {
+        packed::add_chain(&mut files, &selected);
+        chained = selected.len().saturating_sub(1);
+    }
+    let proved: Vec<_> = selected.iter().skip(chained).chain(related.values()).collect();
+    check_size(files.len() + proved.len(), FILES_MAX, "files")?;
     files.insert(SALTS.to_owned(), salts_file(&salts));
-    Ok(files)
+    let warning = directory::add_proofs(source, &proved, statement, &mut files).await?;
+    Ok((files, warning))
 }
 
 // The console awaits the export in a request handler, which requires `Send`.

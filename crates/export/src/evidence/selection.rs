@@ -3,18 +3,21 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use assent_calls::CallTracker;
-use assent_evidence::{DecisionLinks, Record, Selector, Subject, VoterNames, kind};
+use assent_evidence::{DecisionLinks, FILES_MAX, Record, Selector, Subject, VoterNames, kind};
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
 use assent_sdk::TenantReader;
 
+use super::limits::PERIOD_ENTRIES_MAX;
 use crate::entries::{collect, list, parse};
 use crate::error::ExportError;
 
 /// The entries of a directory.
 pub struct Selection {
-    /// Entries that the page shows with their payloads, by position.
-    pub shown: BTreeMap<u64, Record>,
+    /// The entries that match the selector, in ledger order.
+    pub selected: Vec<Record>,
+    /// The other entries that the page shows with their payloads, by position.
+    pub related: BTreeMap<u64, Record>,
     /// The tenant's entries just before and just after the period. Their payloads are not disclosed.
     pub bounds: Vec<Record>,
     /// Whether entries of the selected run have expired.
@@ -61,19 +64,23 @@ pub async fn select(entries: &TenantReader, selector: &Selector, with_policy: bo
     let policies = policies(entries, &selected, with_policy).await?;
     let keys = key_history(entries, &selected).await?;
     let names = names(entries, &selected).await?;
-    let all = selected.into_iter().chain(erasures).chain(policies).chain(keys).chain(names);
-    let shown = all.map(|record| (record.seq, record)).collect();
-    Ok(Selection { shown, bounds: before.into_iter().chain(after).collect(), has_expired })
+    let related = erasures.into_iter().chain(policies).chain(keys).chain(names);
+    let related = related.filter(|record| !contains(&selected, record)).map(|record| (record.seq, record)).collect();
+    Ok(Selection { selected, related, bounds: before.into_iter().chain(after).collect(), has_expired })
+}
+
+fn contains(selected: &[Record], record: &Record) -> bool {
+    selected.binary_search_by_key(&record.seq, |known| known.seq).is_ok()
 }
 
 /// The selected entries, and whether a run has others that have expired.
 async fn selected(entries: &TenantReader, selector: &Selector) -> Result<(Vec<Record>, bool), ExportError> {
     let period = entries.during(selector.since, selector.until);
     match &selector.subject {
-        Subject::Period => Ok((list(&period, |_| true).await?, false)),
+        Subject::Period => Ok((collect(&mut period.entries().await?, PERIOD_ENTRIES_MAX, |_| true).await?, false)),
         Subject::Run(id) => {
             let mut run = period.in_run(id).entries().await?;
-            let mut selected = collect(&mut run, |_| true).await?;
+            let mut selected = collect(&mut run, FILES_MAX, |_| true).await?;
             if continues_elsewhere(&selected) {
                 selected = linked(&period, DecisionLinks::of_approvals(&selected), Some(id)).await?;
             }
@@ -124,7 +131,9 @@ async fn predecessor(entries: &TenantReader, record: &Record) -> Result<Option<R
 /// Erasures of the selected entries' payloads, which can be in any run or period.
 async fn erasures(entries: &TenantReader, selected: &[Record]) -> Result<Vec<Record>, ExportError> {
     let payloads: BTreeSet<Hash> = selected.iter().flat_map(|r| &r.payloads).map(|p| p.commitment).collect();
-    list(&entries.of_kind(kind::ERASED), |r| r.hash("commitment").is_some_and(|hash| payloads.contains(&hash))).await
+    let is_wanted =
+        |r: &Record| r.hash("commitment").is_some_and(|hash| payloads.contains(&hash)) && !contains(selected, r);
+    list(&entries.of_kind(kind::ERASED), is_wanted).await
 }
 
 /// The changes of the tenant's signers up to the last selected entry, if a selected entry depends on them.
@@ -163,7 +172,8 @@ async fn policies(entries: &TenantReader, selected: &[Record], with_source: bool
         let matches = |a: &Record| ["bundle", "environment"].iter().all(|key| a.text(key) == decision.text(key));
         activations.iter().rfind(|activation| activation.seq < decision.seq && matches(activation))
     });
-    let mut policies: Vec<Record> = in_force.cloned().collect();
+    let in_force: BTreeMap<u64, &Record> = in_force.map(|activation| (activation.seq, activation)).collect();
+    let mut policies: Vec<Record> = in_force.into_values().cloned().collect();
     if with_source {
         policies.extend(list(&entries.of_kind(kind::OFFERED), is_used).await?);
     }
