@@ -2,6 +2,7 @@
 
 mod budgets;
 mod calls;
+mod end_user;
 mod erasure;
 mod history;
 

@@ -95,7 +95,7 @@ enum Command {
     /// Report and list risk and load signals about agents
     #[command(subcommand)]
     Signal(signal::Signal),
-    /// Find and erase payloads
+    /// Find, export and erase payloads
     #[command(subcommand)]
     Payload(erasure::Payload),
     /// Activate a kernel version

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use assent_calls::MalformedEntry;
+use assent_calls::{MalformedEntry, SearchError};
 use assent_ledger::hash::Hash;
 use assent_sdk::ClientError;
 
@@ -18,6 +18,9 @@ pub enum ErasureError {
     /// An entry cannot be parsed.
     #[error(transparent)]
     Malformed(#[from] MalformedEntry),
+    /// The end user's name cannot be searched for.
+    #[error(transparent)]
+    Text(#[from] SearchError),
     /// The credential may not read this tenant's payloads.
     #[error("this credential may not search the payloads of {0}; use that of a tenant admin or an auditor")]
     Forbidden(String),

@@ -1,9 +1,11 @@
 //! Reads entries together with their payloads, several batches at a time.
 
+use std::pin::pin;
+
 use assent_calls::MalformedEntry;
 use assent_ledger::entry::EntryView;
 use assent_sdk::{ClientError, Entries, TenantReader, v1};
-use futures::{Stream, TryStreamExt, stream};
+use futures::{TryStreamExt, stream};
 
 use super::ErasureError;
 use super::limits::{BATCH_BYTES_MAX, BATCH_ENTRIES_MAX, BATCHES_MAX};
@@ -15,12 +17,19 @@ pub fn parse(record: &v1::EntryRecord) -> Result<EntryView<'_>, MalformedEntry> 
     EntryView::parse(&record.leaf).map_err(|error| MalformedEntry { seq: record.seq, problem: error.to_string() })
 }
 
-/// A reader's entries, in order and in batches.
-pub async fn read(
+/// Passes a reader's entries up to a position to `take`, in order.
+pub async fn for_each(
     reader: &TenantReader,
-) -> Result<impl Stream<Item = Result<Vec<OpenedEntry>, ErasureError>>, ErasureError> {
+    last_seq: u64,
+    mut take: impl FnMut(&EntryView<'_>, &[Option<Vec<u8>>]) -> Result<(), ErasureError>,
+) -> Result<(), ErasureError> {
     let batches = stream::try_unfold(reader.entries().await?, next_batch);
-    Ok(batches.map_ok(|batch| open(reader, batch)).try_buffered(BATCHES_MAX))
+    let mut batches = pin!(batches.map_ok(|batch| open(reader, batch)).try_buffered(BATCHES_MAX));
+    while let Some(batch) = batches.try_next().await? {
+        let mut wanted = batch.iter().filter(|(record, _)| record.seq <= last_seq);
+        wanted.try_for_each(|(record, contents)| take(&parse(record)?, contents))?;
+    }
+    Ok(())
 }
 
 async fn next_batch(mut entries: Entries) -> Result<Option<(Vec<v1::EntryRecord>, Entries)>, ErasureError> {

@@ -1,19 +1,17 @@
 //! Searches a tenant's payloads in one pass, and selects the matches with their related payloads.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::pin::pin;
 
 use assent_calls::{CallRecord, CallTracker, PayloadRef, TextSearch, kind};
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use assent_sdk::TenantReader;
-use futures::TryStreamExt;
 use serde::Deserialize;
 
+use super::end_user::{Collector, EndUserData};
 use super::findings::{Finding, Findings, Reason};
 use super::limits::{EXAMPLES_MAX, FINDINGS_MAX};
-use super::reader::{self, parse};
-use super::{ErasureError, permanent};
+use super::{ErasureError, permanent, reader};
 
 /// The role of a policy's source. Nodes keep a copy in their state, so erasing it would only hide the policy's history.
 const POLICY_ROLE: &str = "bundle";
@@ -67,30 +65,60 @@ pub async fn search(
     is_partial_match: bool,
     since: Option<Time>,
 ) -> Result<Findings, ErasureError> {
-    let (findings, period) = (Findings { since, ..Findings::default() }, tenant.during(since, None));
-    let mut search = Search {
-        texts,
-        scope,
-        is_partial_match,
-        findings,
-        first_seq: None,
-        calls: Calls::default(),
-        runs: BTreeSet::new(),
-    };
-    let mut batches = pin!(reader::read(&period).await?);
-    while let Some(batch) = batches.try_next().await? {
-        batch.iter().try_for_each(|(record, contents)| search.examine(&parse(record)?, contents))?;
-    }
-    let last_seq = search.findings.last_seq;
+    let (mut search, period) = (Search::new(texts, scope, is_partial_match, since), tenant.during(since, None));
+    reader::for_each(&period, u64::MAX, |entry, contents| search.examine(entry, contents, None).map(drop)).await?;
     for run in std::mem::take(&mut search.runs).iter().map(|id| period.in_run(id)) {
-        let mut batches = pin!(reader::read(&run).await?);
-        while let Some(batch) = batches.try_next().await? {
-            for (record, contents) in batch.iter().filter(|(record, _)| record.seq <= last_seq) {
-                search.select(search.readable(&parse(record)?, contents), Reason::SameRun)?;
-            }
-        }
+        reader::for_each(&run, search.findings.last_seq, |entry, contents| {
+            search.select(search.readable(entry, contents), Reason::SameRun)
+        })
+        .await?;
     }
     Ok(search.finish())
+}
+
+/// Reads everything about one end user since a time. `with_runs` adds the other entries of the runs that name no other end user.
+///
+/// It selects calls as [`search`] does. An erasure may also take what only mentions the person, but that can be another person's data, so
+/// here an entry matches only if it names exactly this end user.
+pub async fn end_user_data(
+    tenant: &TenantReader,
+    end_user: &str,
+    with_runs: bool,
+    since: Option<Time>,
+) -> Result<EndUserData, ErasureError> {
+    let (texts, period) = (TextSearch::new(&[end_user])?, tenant.during(since, None));
+    let (mut search, mut collector) = (Search::new(&texts, Scope::Call, false, since), Collector::new(end_user));
+    reader::for_each(&period, u64::MAX, |entry, contents| {
+        let is_named = collector.is_named(entry, contents);
+        match search.examine(entry, contents, Some(is_named))? {
+            Examined { is_selected: true, call, .. } => collector.include(entry, contents, call),
+            Examined { has_text: true, .. } => collector.leave_out(entry),
+            Examined { .. } => {}
+        }
+        Ok(())
+    })
+    .await?;
+    for run in collector.own_runs().iter().map(|id| period.in_run(id)) {
+        reader::for_each(&run, search.findings.last_seq, |entry, contents| {
+            match (contents.is_empty(), with_runs) {
+                (true, _) => {}
+                (false, true) => collector.include(entry, contents, None),
+                (false, false) => collector.leave_out(entry),
+            }
+            Ok(())
+        })
+        .await?;
+    }
+    Ok(collector.finish(&search.finish()))
+}
+
+/// The result for one entry.
+struct Examined {
+    has_text: bool,
+    /// Whether it is a match, or continues a call that has one.
+    is_selected: bool,
+    /// The id of its call.
+    call: Option<u64>,
 }
 
 struct Search<'a> {
@@ -115,8 +143,27 @@ struct Calls {
     matched_links: BTreeSet<String>,
 }
 
-impl Search<'_> {
-    fn examine(&mut self, entry: &EntryView<'_>, contents: &[Option<Vec<u8>>]) -> Result<(), ErasureError> {
+impl<'a> Search<'a> {
+    fn new(texts: &'a TextSearch, scope: Scope, is_partial_match: bool, since: Option<Time>) -> Search<'a> {
+        let findings = Findings { since, ..Findings::default() };
+        Search {
+            texts,
+            scope,
+            is_partial_match,
+            findings,
+            first_seq: None,
+            calls: Calls::default(),
+            runs: BTreeSet::new(),
+        }
+    }
+
+    /// `is_match` replaces the texts as the test of whether the entry is a match.
+    fn examine(
+        &mut self,
+        entry: &EntryView<'_>,
+        contents: &[Option<Vec<u8>>],
+        is_match: Option<bool>,
+    ) -> Result<Examined, ErasureError> {
         self.count(entry, contents);
         let payloads = self.readable(entry, contents);
         for finding in &payloads {
@@ -131,13 +178,17 @@ impl Search<'_> {
             self.findings.permanent.entry(field.clone()).or_insert((0, entry.seq.0)).0 += 1;
         }
         fields.retain(|_, is_whole| *is_whole || self.is_partial_match);
-        // A memory value that is stored under a person's name is about that person.
-        let has_match = fields.contains_key("body.key") || payloads.iter().any(|finding| self.is_match(finding));
+        // A memory value that is stored under a person's name is about that person, and so is an event by or on them.
+        let names: &[&str] =
+            if entry.kind == kind::APPLICATION_EVENT { &["body.actor", "body.target"] } else { &["body.key"] };
+        let has_text =
+            names.iter().any(|name| fields.contains_key(*name)) || payloads.iter().any(|it| self.is_match(it));
+        let has_match = is_match.unwrap_or(has_text);
         self.findings.hashed_keys += u64::from(!has_match && writes_hashed_key(entry, contents));
         match self.scope {
             Scope::Payload => {
-                return self
-                    .select(payloads.into_iter().filter(|finding| self.is_match(finding)).collect(), Reason::Match);
+                self.select(payloads.into_iter().filter(|finding| self.is_match(finding)).collect(), Reason::Match)?;
+                return Ok(Examined { has_text, is_selected: has_match, call: None });
             }
             Scope::Run if has_match || fields.contains_key("run_id") => {
                 self.runs.extend(entry.run_id.as_deref().map(str::to_owned))
@@ -147,19 +198,22 @@ impl Search<'_> {
         let changed = self.calls.tracker.apply(entry)?;
         // The reason for a kill switch does not belong to the calls that it voids.
         let is_own = |_: &&CallRecord| !matches!(assent_calls::Body::of(entry), Ok(assent_calls::Body::Control(_)));
-        match changed.iter().find(|call| call.last_seq == entry.seq.0).filter(is_own) {
+        let call = changed.iter().find(|call| call.last_seq == entry.seq.0).filter(is_own);
+        let is_related = match call {
+            Some(call) => self.calls.matched.contains(&call.id),
+            None => !has_match && !payloads.is_empty() && self.continues_matched_call(entry),
+        };
+        match call {
             Some(call) => self.add_to_call(call, payloads, has_match)?,
             None if has_match => self.select(payloads, Reason::SameEntry)?,
-            None if !payloads.is_empty() && self.continues_matched_call(entry) => {
-                self.select(payloads, Reason::SameCall)?
-            }
+            None if is_related => self.select(payloads, Reason::SameCall)?,
             None => {}
         }
         for closed in changed.iter().filter(|call| call.is_closed) {
             self.calls.unmatched.remove(&closed.id);
             self.calls.matched.remove(&closed.id);
         }
-        Ok(())
+        Ok(Examined { has_text, is_selected: has_match || is_related, call: call.map(|call| call.id) })
     }
 
     /// Counts an entry's payloads, and searches those that are never selected.

@@ -1,6 +1,8 @@
-//! `assent payload`: finding payloads by their text, erasing them, and checking the receipt.
+//! `assent payload`: finding payloads by their text, exporting an end user's, erasing them, and checking the receipt.
 
 mod bulk;
+
+mod end_user;
 
 mod findings;
 
@@ -29,6 +31,8 @@ use search::SearchOptions;
 pub enum Payload {
     /// Find the payloads that contain a text, such as a person's name, and the other payloads of their calls
     Find(FindArgs),
+    /// Print everything about one end user: calls, approvals, results, the user's words, memory and application events
+    Export(end_user::ExportArgs),
     /// Erase one payload, or all that a search finds, permanently; all proofs remain valid
     Erase(EraseArgs),
     /// Check that the ledger records every erasure in a receipt
@@ -79,6 +83,7 @@ impl From<ErasureError> for CliError {
     fn from(error: ErasureError) -> CliError {
         match error {
             ErasureError::Client(error) => error.into(),
+            ErasureError::Text(error) => CliError::Usage(error.to_string()),
             error => CliError::Failed(error.to_string()),
         }
     }
@@ -87,6 +92,7 @@ impl From<ErasureError> for CliError {
 pub async fn run(context: &Context, command: Payload) -> Result<(), CliError> {
     match command {
         Payload::Find(args) => find(context, args).await,
+        Payload::Export(args) => end_user::run(context, args).await,
         Payload::Erase(args) => erase(context, args).await,
         Payload::CheckReceipt { file } => check(context, &file).await,
     }
