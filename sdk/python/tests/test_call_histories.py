@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import csv
 import json
+import random
 import subprocess
 import threading
 import uuid
@@ -80,8 +81,11 @@ class Tool:
         self.step: Line = {}
         self.record: list[tuple[int, int, str]] = []
         """The model's number of the call, the amount and the outcome of each execution."""
+        self.users: dict[int, str | None] = {}
+        """The end user for whom each call ran."""
 
     def execute(self, arguments: dict[str, Any]) -> None:
+        self.users[self.step["call"]] = self.step["user"]
         self.record.append((self.step["call"], arguments["amount"], OUTCOMES[self.step["do"]]))
 
     def function(self, arguments: dict[str, Any]) -> str:
@@ -305,6 +309,58 @@ def check_report(desk: Desk, count: int) -> None:
     assert int(report["calls"]) == count
 
 
+def random_assertion(dice: random.Random, desk: Desk, voters: dict[int, set[str]]) -> tuple[str, bool]:
+    """An assertion, and whether an execution in the tool's record contradicts it."""
+    user, people = dice.choice(["customer-ann", "customer-ben"]), dice.randint(1, 2)
+    bound = dice.choice([amount for _, amount, _ in desk.tool.record]) + dice.randint(-1, 1)
+    groups: list[dict[str, Callable[[int, int], bool]]] = [
+        {"tool refund": lambda *_: True, "tool re*": lambda *_: True, "tool other": lambda *_: False},
+        {"by agent agent-*": lambda *_: True, f"except by agent {AGENT}": lambda *_: False},
+        {
+            f"for end user {user}": lambda call, _: desk.tool.users[call] == user,
+            f"except for end user {user}": lambda call, _: desk.tool.users[call] != user,
+            "for end user *": lambda call, _: desk.tool.users[call] is not None,
+        },
+        {f"with fewer than {people} approvers": lambda call, _: len(voters[call]) < people},
+        {
+            f"where amount > {bound}": lambda _, amount: amount > bound,
+            f"where args.amount == {bound}": lambda _, amount: amount == bound,
+            f"where not amount >= {bound}": lambda _, amount: amount < bound,
+        },
+    ]
+    clauses = dict(dice.choice(list(group.items())) for group in groups if dice.random() < 0.6)
+    text = " ".join(["never", dice.choice(["ran", "ran", "allowed"]), *clauses])
+    return text, any(all(test(call, amount) for test in clauses.values()) for call, amount, _ in desk.tool.record)
+
+
+def check_assertions(desk: Desk, steps: list[Line]) -> None:
+    """No assertion holds against the tool's record, also after an erasure. The record confirms each violation of `never ran`."""
+    dice, voters = random.Random(steps[0]["seed"]), defaultdict(set)
+    for line in steps:
+        if line["do"] in ("approve", "modify") and line["expect"]["counted"]:
+            voters[line["call"]].add(line["by"])
+    end = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+    # This entry also completes the period.
+    admin = str(desk.issue("admin", "tenant-admin"))
+    desk.node.run("seal")
+    seen = set()
+    for number in range(6):
+        if number == 4:
+            erase = ("--matching", "customer-ann", "--receipt", str(desk.folder / "receipt"), "--yes")
+            desk.run("payload", "erase", *erase, token=admin)
+        assertions = [random_assertion(dice, desk, voters) for _ in range(20)]
+        options = [word for text, _ in assertions for word in ("--assert", text)]
+        [report] = desk.run("report", "--until", end, *options, str(desk.folder / f"asserted-{number}"), token=admin)
+        for (text, is_contradicted), answer in zip(assertions, report["assertions"], strict=True):
+            seen.add(answer["result"])
+            if is_contradicted:
+                assert answer["result"] in (("violated",) if number < 4 else ("violated", "undecidable")), answer
+            # Discarded votes make the ledger's count of approvers the lower one.
+            elif text.startswith("never ran") and "approvers" not in text:
+                assert answer["result"] != "violated", answer
+    assert {"holds", "violated"} <= seen
+
+
 def check_console(desk: Desk, console: httpx.Client, listed: list[Line]) -> None:
     headers = {"origin": str(console.base_url).rstrip("/"), "x-assent-console": ""}
     token = Path(desk.auditor).read_text().strip()
@@ -342,6 +398,7 @@ def play(node: Node, console: httpx.Client, history: list[Line], has_gateway: bo
     check_dare_export(desk, ids)
     check_report(desk, len(ids))
     check_console(desk, console, listed)
+    check_assertions(desk, steps)
 
 
 @pytest.fixture(scope="module")
