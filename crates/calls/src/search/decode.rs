@@ -19,6 +19,7 @@ const NAMED_REFERENCES: [(&str, char); 13] = [
     ("aelig", 'æ'),
     ("AElig", 'Æ'),
 ];
+const ALPHABET: &[u8] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 /// The names after a letter in references such as `&uuml;`.
 const ACCENTS: [(&str, char); 8] = [
     ("grave", '\u{300}'),
@@ -64,6 +65,29 @@ pub fn once(encoded: &str) -> Option<String> {
         rest = from_escape.get(length..)?;
     }
     is_changed.then(|| text(&[&bytes, rest].concat()))
+}
+
+/// A text with the values of `"base64"` keys decoded; `None` if it has none. The SDKs record bytes that are not UTF-8 in that form.
+pub fn base64(encoded: &str) -> Option<String> {
+    const KEY: &str = "\"base64\"";
+    let mut parts = encoded.split(KEY);
+    let (mut decoded, mut is_changed) = (parts.next()?.to_owned(), false);
+    for part in parts {
+        let value = part.trim_start().strip_prefix(':').and_then(|rest| rest.trim_start().strip_prefix('"'));
+        let Some(value) = value else {
+            decoded.extend([KEY, part]);
+            continue;
+        };
+        let (mut bytes, mut bits, mut length) = (Vec::new(), 0_u32, 0);
+        for sextet in value.bytes().map_while(|byte| ALPHABET.iter().zip(0..).find(|(known, _)| **known == byte)) {
+            (bits, length) = (bits << 6 | sextet.1, length + 1);
+            // Each character after the first of a group of four completes a byte.
+            bytes.extend((length % 4 != 1).then(|| (bits >> (length * 6 % 8)).to_le_bytes()).map(|[low, ..]| low));
+        }
+        decoded.extend(["\"", &text(&bytes), value.get(length..)?]);
+        is_changed = true;
+    }
+    is_changed.then_some(decoded)
 }
 
 /// The first character of a text, as far as one escape tells. Further levels of escapes repeat the backslash.

@@ -56,8 +56,8 @@ impl TextSearch {
         Ok(TextSearch { texts, hashed })
     }
 
-    /// The best occurrence in a payload: as it is, and after each round of decoding backslash escapes, percent-encoding and HTML character
-    /// references. Bytes that are not UTF-8 are read as Latin-1.
+    /// The best occurrence in a payload: as it is, and after each round of decoding backslash escapes, percent-encoding, HTML character
+    /// references and the SDKs' base64. Bytes that are not UTF-8 are read as Latin-1.
     pub fn find(&self, payload: &[u8]) -> Option<Occurrence> {
         // In a binary payload, the byte next to a text may be a length that looks like a letter.
         let is_binary = payload.contains(&0);
@@ -68,7 +68,7 @@ impl TextSearch {
             if found.as_ref().map(|found| found.is_whole) >= best.as_ref().map(|best| best.is_whole) {
                 best = found;
             }
-            let Some(decoded) = decode::once(&layer) else { break };
+            let Some(decoded) = decode::base64(&layer).or_else(|| decode::once(&layer)) else { break };
             layer = decoded;
         }
         best

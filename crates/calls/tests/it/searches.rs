@@ -9,7 +9,7 @@ fn find(text: &str, payload: &[u8]) -> Option<bool> {
 #[test]
 fn a_name_is_found_in_every_spelling() {
     let utf16: Vec<u8> = "Jürgen Müller".encode_utf16().flat_map(u16::to_le_bytes).collect();
-    let payloads: [&[u8]; 13] = [
+    let payloads: [&[u8]; 15] = [
         br#"{"a": "Dear\nJ\u00fcrgen M\u00FCller\n"}"#,
         br#"{"text": "{\"a\": \"{\\\"b\\\": \\\"J\\\\u00fcrgen M\\\\u00fcller\\\"}\"}"}"#,
         "JÜRGEN\r\n  MÜLLER".as_bytes(),
@@ -20,6 +20,8 @@ fn a_name_is_found_in_every_spelling() {
         b"<b>J&uuml;rgen&nbsp;M&#xFC;ller</b>",
         br"b'J\xc3\xbcrgen M\xc3\xbcller'",
         b"J\xfcrgen M\xfcller",
+        br#"{"as": "base64", "file": {"base64": "SGkgSvxyZ2VuIE38bGxlcg=="}}"#,
+        br#""{\"base64\":\"SGkgSvxyZ2VuIE38bGxlcg==\"}""#,
         &utf16,
         "\x01\0\0\0AJürgen Müller".as_bytes(),
         br#"{"cut": "\ud83d J\u00fcrgen M\u00fcller \u00"#,
