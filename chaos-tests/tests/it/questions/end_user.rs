@@ -57,6 +57,10 @@ async fn an_end_users_export_is_whole_and_has_no_other_persons_data() {
 
     let found = desk.json("auditor", "payload find OWN-result --scope payload").await.remove(0);
     let (seq, commitment) = (text(&found["payloads"][0]["seq"]), text(&found["payloads"][0]["commitment"]));
+    assert_eq!(desk.ok("auditor", &format!("payload get {commitment}")).await.out, "\"OWN-result\"\n");
+    desk.ok("auditor", &format!("payload get {commitment} --out result")).await;
+    assert_eq!(desk.read("result"), "\"OWN-result\"");
     desk.ok("admin", &format!("payload erase --tenant acme --seq {seq} --commitment {commitment}")).await;
+    desk.refused("auditor", &format!("payload get {commitment}"), "may have been erased").await;
     assert!(desk.ok("auditor", "payload export --user kim").await.out.contains("result: erased or expired"));
 }

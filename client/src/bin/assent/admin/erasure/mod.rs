@@ -6,6 +6,8 @@ mod end_user;
 
 mod findings;
 
+mod get;
+
 mod search;
 
 use std::path::{Path, PathBuf};
@@ -31,6 +33,8 @@ use search::SearchOptions;
 pub enum Payload {
     /// Find the payloads that contain a text, such as a person's name, and the other payloads of their calls
     Find(FindArgs),
+    /// Print one payload, after checking it against its commitment
+    Get(get::GetArgs),
     /// Print everything about one end user: calls, approvals, results, the user's words, memory and application events
     Export(end_user::ExportArgs),
     /// Erase one payload, or all that a search finds, permanently; all proofs remain valid
@@ -92,6 +96,7 @@ impl From<ErasureError> for CliError {
 pub async fn run(context: &Context, command: Payload) -> Result<(), CliError> {
     match command {
         Payload::Find(args) => find(context, args).await,
+        Payload::Get(args) => get::run(context, args).await,
         Payload::Export(args) => end_user::run(context, args).await,
         Payload::Erase(args) => erase(context, args).await,
         Payload::CheckReceipt { file } => check(context, &file).await,
