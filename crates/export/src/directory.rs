@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use assent_evidence::{Files, PageFormat, REASON_BYTES_MAX, Record, Selector, Statement};
+use assent_evidence::{Files, PageFormat, REASON_BYTES_MAX, Record, Selector, Statement, Subject};
 use assent_ledger::evidence::{Contents, ENTRIES, KEYS, Listed};
 use assent_ledger::ids::{Origin, Time};
 use assent_ledger::keys::SecretKey;
 use assent_ledger::witness;
 
 use crate::attested;
+use crate::entries::parse;
 use crate::error::ExportError;
 use crate::source::Source;
 
@@ -33,6 +34,31 @@ pub fn statement(
         program: program.to_owned(),
         attestations: BTreeMap::new(),
     })
+}
+
+/// Starts a period without a start at the earliest time that can still be proven, if the tenant's first entry has expired. `lead_in_micros` is
+/// how long before the period the format needs entries. Returns a warning if it does.
+pub async fn skip_expired(
+    source: &Source,
+    selector: &mut Selector,
+    lead_in_micros: u64,
+) -> Result<Option<String>, ExportError> {
+    let entries = source.entries(&selector.tenant).during(None, selector.until);
+    if selector.since.is_some()
+        || selector.subject != Subject::Period
+        || parse(entries.first().await?)?.is_none_or(|first| first.tseq == 0)
+    {
+        return Ok(None);
+    }
+    // Retention classes can differ, so later entries may have expired too.
+    let (mut listing, mut next, mut start) = (entries.entries().await?, 0, Time(0));
+    while let Some(record) = parse(listing.next().await?)? {
+        start = if record.tseq == next { start } else { record.time };
+        next = record.tseq + 1;
+    }
+    let since = Time(start.0.saturating_add(lead_in_micros + 1));
+    selector.since = Some(since).filter(|since| selector.until.is_none_or(|until| *since < until));
+    Ok(selector.since.map(|since| format!("the period starts at {since}, because earlier entries have expired")))
 }
 
 /// Adds the entries' proofs, their checkpoint's attestations and the ledger's keys. Returns a warning if attestations are missing.

@@ -59,6 +59,7 @@ pub async fn evidence(source: &Source, request: EvidenceRequest, key: &SecretKey
     if let Subject::Decision(id) = &mut statement.selector.subject {
         *id = selection::decision_id(&entries, id).await?;
     }
+    let start = directory::skip_expired(source, &mut statement.selector, 0).await?;
     let selection = selection::select(&entries, &statement.selector, request.with_policy).await?;
     let expired = selection.has_expired.then(|| "some entries of the run have expired and are omitted".to_owned());
     let payloads = payloads(source, &request, &selection).await?;
@@ -77,7 +78,7 @@ pub async fn evidence(source: &Source, request: EvidenceRequest, key: &SecretKey
     let listed = files.iter().map(|(path, bytes)| Listed::new(path.clone(), bytes)).collect();
     files.insert(CONTENTS.to_owned(), directory::sign(origin, statement.to_lines(), listed, key)?);
     let (payloads, size) = (proven.payloads.len(), proven.checkpoint.size.0);
-    let warnings = warning.into_iter().chain(expired).chain(losses.iter().map(Loss::to_string)).collect();
+    let warnings = warning.into_iter().chain(start).chain(expired).chain(losses.iter().map(Loss::to_string)).collect();
     Ok(Evidence { files, page, payloads, size, warnings })
 }
 

@@ -4,7 +4,7 @@ mod bounds;
 
 use std::io;
 
-use assent_evidence::report::limits::{ASSERTIONS_MAX, CHAIN_FILE_BYTES, CHAIN_FILES_MAX};
+use assent_evidence::report::limits::{ASSERTIONS_MAX, CHAIN_FILE_BYTES, CHAIN_FILES_MAX, LEAD_IN_MICROS};
 use assent_evidence::report::{
     Arguments, Assertion, Report, ReportStatement, Reporter, WantedPayload, chain_path, findings_path,
 };
@@ -26,7 +26,7 @@ use crate::source::Source;
 pub struct ReportRequest {
     /// The tenant.
     pub tenant: String,
-    /// Start of the period, inclusive; `None` for the tenant's creation.
+    /// Start of the period, inclusive; `None` for the tenant's creation, or the earliest provable time once that has expired.
     pub since: Option<Time>,
     /// End of the period, exclusive; `None` gives an interim report.
     pub until: Option<Time>,
@@ -76,6 +76,7 @@ pub async fn report_with_losses(
     sink: &mut impl ReportSink,
 ) -> Result<(BuiltReport, Vec<Loss>), ExportError> {
     let mut statement = statement(request)?;
+    let start = directory::skip_expired(source, &mut statement.common.selector, LEAD_IN_MICROS).await?;
     let selector = statement.common.selector.clone();
     let bounds = bounds::find(source, &selector).await?;
     let mut files = Files::new();
@@ -97,7 +98,7 @@ pub async fn report_with_losses(
     }
     store(sink, CONTENTS, &directory::sign(origin, statement.to_lines(), listed, key)?)?;
     let refusal = refusal.map(|error| format!("the assertions cannot read the calls' arguments: {error}"));
-    let warnings = warning.into_iter().chain(refusal).chain(losses.iter().map(Loss::to_string)).collect();
+    let warnings = warning.into_iter().chain(start).chain(refusal).chain(losses.iter().map(Loss::to_string)).collect();
     Ok((BuiltReport { report, size: proven.checkpoint.size.0, warnings }, losses))
 }
 
