@@ -4,6 +4,7 @@ mod budgets;
 mod calls;
 mod end_user;
 mod erasure;
+mod evidence;
 mod history;
 
 use std::fs;

@@ -128,11 +128,6 @@ impl Record {
         self.body.get(field).and_then(Value::as_int).unwrap_or_default()
     }
 
-    /// The number of requests in an `assent.request.refused` entry.
-    pub(crate) fn count(&self) -> u64 {
-        self.body.get("count").and_then(Value::as_decimal).unwrap_or_else(|| self.number("count"))
-    }
-
     /// The automated reviewers that an approval request needs, or the one that cast a vote.
     pub(crate) fn reviewers(&self) -> impl Iterator<Item = &str> {
         items(self.body.get("roles")).iter().filter_map(|role| reviewer_of(role.as_str()?))

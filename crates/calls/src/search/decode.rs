@@ -78,7 +78,7 @@ pub fn base64(encoded: &str) -> Option<String> {
             decoded.extend([KEY, part]);
             continue;
         };
-        let (mut bytes, mut bits, mut length) = (Vec::new(), 0_u32, 0);
+        let (mut bytes, mut bits, mut length) = (Vec::new(), 0_u32, 0_usize);
         for sextet in value.bytes().map_while(|byte| ALPHABET.iter().zip(0..).find(|(known, _)| **known == byte)) {
             (bits, length) = (bits << 6 | sextet.1, length + 1);
             // Each character after the first of a group of four completes a byte.

@@ -189,7 +189,7 @@ impl Figures {
             }
             kind::REQUESTS_REFUSED if self.is_v2 => {
                 let labels = ["credential", "role", "method", "reason"].map(|field| record.text(field));
-                self.refusals.add(&labels, &[record.count()]);
+                self.refusals.add(&labels, &[record.number("count")]);
             }
             kind::ERASED => self.erasers.add(&[record.actor.as_deref().unwrap_or_default()], &[1]),
             _ => {}

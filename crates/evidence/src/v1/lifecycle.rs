@@ -36,7 +36,7 @@ pub fn describe(record: &Record, decisions: &Decisions<'_>, voters: &Voters, fac
         ),
         kind::REQUESTS_REFUSED => format!(
             "The ledger refused {} of credential {}.",
-            counted(record.count(), "request", "requests"),
+            counted(record.number("count"), "request", "requests"),
             value(record.text("credential"))
         ),
         kind::DECISION if record.effect("resumes").is_some() => {

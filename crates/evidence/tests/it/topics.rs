@@ -149,7 +149,7 @@ fn refused_requests_are_summed_by_credential_and_method() {
     let mut chain = chain();
     let body =
         [("credential", "bot"), ("role", "agent"), ("method", "IssueCredential"), ("reason", "permission_denied")];
-    for count in [Value::Int(3), Value::decimal(4)] {
+    for count in [Value::Int(3), Value::Int(4)] {
         chain.add("assent.request.refused", fields(&body).with("count", count), None);
     }
     let page = chain.close().report(&[]).html;

@@ -172,11 +172,7 @@ impl Checker {
         let mut examined = Vec::new();
         for (index, Evaluation { question, seen, .. }) in self.evaluations.iter_mut().enumerate() {
             let assertion = &question.assertion;
-            if !(if is_event {
-                assertion.topic == Topic::Events
-            } else {
-                assertion.topic.has_operation(record.text("op"))
-            }) {
+            if !assertion.topic.has(record) {
                 continue;
             }
             let clauses = [(&assertion.name, name), (&assertion.agent, subject), (&assertion.place, place)];

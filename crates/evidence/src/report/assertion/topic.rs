@@ -1,5 +1,7 @@
 //! The kinds of entries that an assertion can be about, and the words for each.
 
+use crate::record::{Record, kind};
+
 /// The entries that an assertion examines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Topic {
@@ -19,12 +21,13 @@ impl Topic {
         matches!(self, Topic::Calls | Topic::CallsAndMemory)
     }
 
-    /// Whether it includes the memory accesses with this `op`. A query and the release of its results read an external store.
-    pub fn has_operation(self, op: &str) -> bool {
+    /// Whether it includes a memory access or an application event. A query and the release of its results read an external store.
+    pub fn has(self, record: &Record) -> bool {
         match self {
+            _ if record.kind == kind::APPLICATION_EVENT => self == Topic::Events,
             Topic::CallsAndMemory | Topic::Memory("access") => true,
-            Topic::Memory("read") => matches!(op, "read" | "query" | "release"),
-            Topic::Memory(operation) => operation == op,
+            Topic::Memory("read") => matches!(record.text("op"), "read" | "query" | "release"),
+            Topic::Memory(operation) => operation == record.text("op"),
             Topic::Calls | Topic::Events => false,
         }
     }
