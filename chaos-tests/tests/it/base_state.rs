@@ -256,10 +256,9 @@ async fn listings_and_exports_say_when_entries_have_expired() {
     ledger.run(Program::Assent, gone, 1, &["its entries have expired"]).await;
     ledger.assent("acme", "keys log --out other.key", &[]).await;
     ledger.assent("acme", "evidence --tenant acme --run long --because test --sign-with other.key case", &[NOTE]).await;
-    for command in ["evidence --because test --sign-with other.key period", "report whole"] {
-        ledger
-            .assent("acme", &format!("{command} --tenant acme"), &["the period starts at", "complete up to entry"])
-            .await;
+    for (command, directory) in [("evidence --because test --sign-with other.key", "period"), ("report", "whole")] {
+        ledger.assent("acme", &format!("{command} --tenant acme {directory}"), &["the period starts at"]).await;
+        ledger.verify(&format!("{directory} --root-key root.pub"), 0, &["VALID"]).await;
     }
     ledger.stop().await;
 }

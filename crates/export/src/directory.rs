@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use assent_evidence::{Files, PageFormat, REASON_BYTES_MAX, Record, Selector, Statement, Subject};
+use assent_evidence::{Files, PageFormat, REASON_BYTES_MAX, Record, Selector, Statement, Subject, kind};
 use assent_ledger::evidence::{Contents, ENTRIES, KEYS, Listed};
 use assent_ledger::ids::{Origin, Time};
 use assent_ledger::keys::SecretKey;
@@ -36,7 +36,7 @@ pub fn statement(
     })
 }
 
-/// Starts a period without a start at the earliest time that can still be proven, if the tenant's first entry has expired. `lead_in_micros` is
+/// Starts a period without a start at the earliest time that can still be proven, if entries of the tenant have expired. `lead_in_micros` is
 /// how long before the period the format needs entries. Returns a warning if it does.
 pub async fn skip_expired(
     source: &Source,
@@ -44,13 +44,16 @@ pub async fn skip_expired(
     lead_in_micros: u64,
 ) -> Result<Option<String>, ExportError> {
     let entries = source.entries(&selector.tenant).during(None, selector.until);
-    if selector.since.is_some()
-        || selector.subject != Subject::Period
-        || parse(entries.first().await?)?.is_none_or(|first| first.tseq == 0)
-    {
+    if selector.since.is_some() || selector.subject != Subject::Period {
         return Ok(None);
     }
-    // Retention classes can differ, so later entries may have expired too.
+    // A listing reports expired entries whatever its type, so this one finds out without transferring the period.
+    let mut probe = entries.of_kind(kind::TENANT_CREATED).entries().await?;
+    while probe.next().await?.is_some() {}
+    if probe.first_expired().is_none() {
+        return Ok(None);
+    }
+    // Some entries outlast later ones, so the period starts after the last gap.
     let (mut listing, mut next, mut start) = (entries.entries().await?, 0, Time(0));
     while let Some(record) = parse(listing.next().await?)? {
         start = if record.tseq == next { start } else { record.time };

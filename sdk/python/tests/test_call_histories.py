@@ -312,7 +312,7 @@ def check_report(desk: Desk, count: int) -> None:
 def random_assertion(dice: random.Random, desk: Desk, voters: dict[int, set[str]]) -> tuple[str, bool]:
     """An assertion, and whether an execution in the tool's record contradicts it."""
     user, people = dice.choice(["customer-ann", "customer-ben"]), dice.randint(1, 2)
-    bound = dice.choice([amount for _, amount, _ in desk.tool.record]) + dice.randint(-1, 1)
+    bound = dice.choice([amount for _, amount, _ in desk.tool.record] or [0]) + dice.randint(-1, 1)
     groups: list[dict[str, Callable[[int, int], bool]]] = [
         {"tool refund": lambda *_: True, "tool re*": lambda *_: True, "tool other": lambda *_: False},
         {"by agent agent-*": lambda *_: True, f"except by agent {AGENT}": lambda *_: False},
@@ -358,7 +358,7 @@ def check_assertions(desk: Desk, steps: list[Line]) -> None:
             # Discarded votes make the ledger's count of approvers the lower one.
             elif text.startswith("never ran") and "approvers" not in text:
                 assert answer["result"] != "violated", answer
-    assert {"holds", "violated"} <= seen
+    assert "holds" in seen and ("violated" in seen or not desk.tool.record)
 
 
 def check_console(desk: Desk, console: httpx.Client, listed: list[Line]) -> None:

@@ -26,7 +26,7 @@ use crate::source::Source;
 pub struct ReportRequest {
     /// The tenant.
     pub tenant: String,
-    /// Start of the period, inclusive; `None` for the tenant's creation, or the earliest provable time once that has expired.
+    /// Start of the period, inclusive; `None` for the tenant's creation, or the earliest provable time once entries have expired.
     pub since: Option<Time>,
     /// End of the period, exclusive; `None` gives an interim report.
     pub until: Option<Time>,

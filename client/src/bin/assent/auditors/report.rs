@@ -46,7 +46,7 @@ pub struct ReportArgs {
     /// A year, quarter, month or day in UTC: 2026, 2026-Q4, 2026-12 or 2026-12-24
     #[arg(long, value_parser = period, conflicts_with_all = ["since", "until"])]
     period: Option<(Time, Time)>,
-    /// From this time on [default: the tenant's creation, or the earliest provable time if that has expired]
+    /// From this time on [default: the tenant's creation, or the earliest provable time if entries have expired]
     #[arg(long, value_name = "TIME", value_parser = clock::time)]
     since: Option<Time>,
     /// Before this time [default: no end, which gives an interim report]
