@@ -47,8 +47,8 @@ pub async fn skip_expired(
     if selector.since.is_some() || selector.subject != Subject::Period {
         return Ok(None);
     }
-    // A listing reports expired entries whatever its type, so this one finds out without transferring the period.
-    let mut probe = entries.of_kind(kind::TENANT_CREATED).entries().await?;
+    // A listing of any type that can expire reports all expired entries, so a rare type finds out without transferring the period.
+    let mut probe = entries.of_kind(kind::APPROVAL_VOID).entries().await?;
     while probe.next().await?.is_some() {}
     if probe.first_expired().is_none() {
         return Ok(None);

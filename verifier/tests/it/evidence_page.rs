@@ -78,6 +78,23 @@ fn conditions_in_a_payload_are_stated() {
 }
 
 #[test]
+fn format_4_describes_application_events_and_refusals() {
+    let mut draft = Draft::new();
+    draft.1.format = assent_evidence::PageFormat::EvidenceV4;
+    let refused = Value::map([("credential", Value::str("bot")), ("count", Value::Int(3))]);
+    draft.add("assent.application.event", Value::map([("type", Value::str("<b>"))]), &[("data", b"v7")]);
+    let page = draft.add("assent.request.refused", refused, &[]).html();
+    for text in [
+        "<dt>Application events</dt><dd>1</dd>",
+        "recorded an event of type <code>&lt;b&gt;</code>.",
+        "<h4>The event&#39;s data</h4>\n<pre>\nv7</pre>",
+        "refused 3 requests of credential <code>bot</code>.",
+    ] {
+        assert!(page.contains(text), "{text}");
+    }
+}
+
+#[test]
 fn values_are_shown_as_recorded() {
     let deep = "[".repeat(4_000) + &"]".repeat(4_000);
     for (recorded, shown) in [

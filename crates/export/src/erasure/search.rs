@@ -311,3 +311,65 @@ impl<'a> Search<'a> {
         findings
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use assent_ledger::entry::{Entry, PayloadCommitment};
+    use assent_ledger::hash::{Hash, sha256};
+    use assent_ledger::ids::{Seq, TenantId, TenantSeq};
+    use assent_ledger::json::Value;
+
+    use super::*;
+
+    fn event(seq: u64, (field, text): (&str, &str), payloads: &[(&str, &str)]) -> Vec<u8> {
+        let payload = |(role, content): &(&str, &str)| PayloadCommitment {
+            commitment: sha256(&[content.as_bytes()]),
+            content_type: "text/plain".to_owned(),
+            length: content.len() as u64,
+            role: (*role).to_owned(),
+        };
+        let entry = Entry {
+            origin: "assent.test/search".parse().unwrap(),
+            seq: Seq(seq),
+            time: Time(seq),
+            nonce: [0; 16],
+            tenant: TenantId::new("acme").unwrap(),
+            tseq: TenantSeq(seq),
+            prev: Hash::default(),
+            tprev: Hash::default(),
+            kind: kind::APPLICATION_EVENT.into(),
+            event_id: format!("event-{seq}"),
+            run_id: None,
+            trace_id: None,
+            actor: None,
+            body: Value::map([("type", Value::str("login"))]).with(field, text),
+            payloads: payloads.iter().map(payload).collect(),
+        };
+        entry.encode().unwrap()
+    }
+
+    #[test]
+    fn application_events_are_found_and_only_the_end_users_own_are_attributed() {
+        let (texts, mut collector) = (TextSearch::new(&["kim"]).unwrap(), Collector::new("kim"));
+        let (mut search, mut named) = (Search::new(&texts, Scope::Call, false, None), Vec::new());
+        let events: [(_, &[_]); 6] = [
+            (("actor", "app"), &[("data", "{}"), ("end_user", "kim")]),
+            (("target", "kim"), &[("data", "{}")]),
+            (("actor", "kim"), &[("data", "{}")]),
+            (("target", "kim"), &[("data", "{}"), ("end_user", "ben")]),
+            (("actor", "app"), &[("data", "about Kim")]),
+            (("actor", "app"), &[("data", "{}"), ("end_user", "ben")]),
+        ];
+        for ((field, payloads), seq) in events.into_iter().zip(1..) {
+            let leaf = event(seq, field, payloads);
+            let entry = EntryView::parse(&leaf).unwrap();
+            let contents: Vec<_> = payloads.iter().map(|(_, content)| Some(content.as_bytes().to_vec())).collect();
+            search.examine(&entry, &contents, None).unwrap();
+            named.extend(collector.is_named(&entry, &contents).then_some(seq));
+        }
+        let findings = search.finish();
+        assert_eq!(findings.selected.keys().map(|(seq, _)| *seq).collect::<Vec<_>>(), [1, 1, 2, 3, 4, 4, 5]);
+        assert_eq!(findings.permanent, [("body.actor".to_owned(), (1, 3)), ("body.target".to_owned(), (2, 2))].into());
+        assert_eq!(named, [1, 2]);
+    }
+}
