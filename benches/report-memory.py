@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Measures time and peak memory of making and verifying a report over a whole ledger:
+"""Measures time and peak memory of making and verifying a report, or evidence, over a whole ledger:
 
-    report-memory.py PROGRAMS LEDGER...
+    report-memory.py [--evidence] PROGRAMS LEDGER...
 
 Each LEDGER is a data directory of `assentd --dev` with tenant `acme` and its auditor's `acme.token` (docs/performance.md).
 """
@@ -36,7 +36,7 @@ def measure(command: list[str]) -> tuple[dict[str, str], str]:
     return json.loads(output), f"{time.monotonic() - start:.1f} s ({cpu:.1f} s CPU), {usage.ru_maxrss >> 10} MiB"
 
 
-def make(programs: Path, ledger: Path, out: Path) -> tuple[dict[str, str], str]:
+def make(programs: Path, ledger: Path, out: Path, kind: str) -> tuple[dict[str, str], str]:
     assent = [
         f"{programs}/assent",
         "--config",
@@ -50,28 +50,33 @@ def make(programs: Path, ledger: Path, out: Path) -> tuple[dict[str, str], str]:
         checkpoint = [*assent, "--deadline", "2", "checkpoint"]
         until("a checkpoint", lambda: subprocess.run(checkpoint, capture_output=True).returncode == 0, START_SECONDS)
         options = [f"--assert={assertion}" for assertion in ASSERTIONS] + [f"--save-payloads={out}/payloads"]
-        return measure([*assent, "report", "--tenant", "acme", "--since", "1970-01-01", *options, f"{out}/report"])
+        if kind == "evidence":
+            subprocess.run([*assent, "keys", "log", "--out", f"{out}/clerk.key"], check=True, capture_output=True)
+            options = ["--because=measurement", f"--sign-with={out}/clerk.key"]
+        return measure([*assent, kind, "--tenant", "acme", "--since", "1970-01-01", *options, f"{out}/report"])
 
 
-def main(programs: Path, ledgers: list[Path]) -> None:
+def main(programs: Path, ledgers: list[Path], kind: str) -> None:
     for ledger in ledgers:
         with tempfile.TemporaryDirectory() as name:
             out = Path(name)
-            made, making = make(programs, ledger, out)
+            made, making = make(programs, ledger, out, kind)
             verify = [
                 f"{programs}/assent-verify",
-                "report",
+                kind,
                 f"{out}/report",
                 "--root-key",
                 f"{ledger}/root.pub",
                 "--json",
             ]
-            answer, verifying = measure([*verify, "--payloads", f"{out}/payloads"])
+            answer, verifying = measure(verify + (["--payloads", f"{out}/payloads"] if kind == "report" else []))
             size = sum(path.stat().st_size for path in (out / "report").rglob("*") if path.is_file())
             print(f"{made['entries']} entries, {size >> 20} MiB: made in {making}; {answer['verdict']} in {verifying}")
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 3:
+    words = [word for word in sys.argv[1:] if word != "--evidence"]
+    if len(words) < 2:
         raise SystemExit(__doc__)
-    main(Path(sys.argv[1]), [Path(name).resolve() for name in sys.argv[2:]])
+    paths = [Path(word).resolve() for word in words]
+    main(paths[0], paths[1:], "evidence" if "--evidence" in sys.argv else "report")
