@@ -3,7 +3,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup build programs release packages image demo check test test-all test-programs test-s3 test-keys test-siem chaos kube-test
+.PHONY: help setup build programs release packages verifier-page image demo check test test-all test-programs test-s3 test-keys test-siem chaos kube-test
 .PHONY: compat up down lint style clippy bench bench-kernel bench-windows
 
 # A toolchain that rustup installed a moment ago is found without a new shell.
@@ -50,6 +50,9 @@ release: setup ## Build the programs as they are shipped and measured
 
 packages: release ## Make the packages that users install, in target/packages
 	@$(STEP) "packages" scripts/packages.sh "$(CARGO_TARGET_DIR)/packages" "$(RELEASE)"
+
+verifier-page: ## Build the verifier for a browser, target/packages/assent-verify.html
+	@$(STEP) "verifier page" verifier/browser/build.sh "$(CARGO_TARGET_DIR)/packages"
 
 image: release ## Make a container image, in target/assent.tar; needs no container engine
 	@$(STEP) "image" scripts/image.py "$(CARGO_TARGET_DIR)/assent.tar" "$(RELEASE)"

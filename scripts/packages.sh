@@ -22,7 +22,8 @@ done
 # In a copy: npm installs and compiles beside the sources.
 git ls-files -z sdk/typescript | tar --null --files-from=- -c | tar -C "$work" -x
 (cd "$work/sdk/typescript" && npm ci --no-audit --no-fund --loglevel=error && npm pack --silent --pack-destination "$folder")
-(cd "$folder" && du -h --apparent-size assent*ledger*)
+verifier/browser/build.sh "$folder"
+(cd "$folder" && du -h --apparent-size assent*ledger* assent-verify.html)
 [[ ${3:-} == --try ]] || exit 0
 
 # --- As a user does: an empty folder, a home of its own, nothing of this checkout -----------------------------------------------------

@@ -1,6 +1,5 @@
 //! The command line of the verification, and what the other commands have in common with it.
 
-use std::fs;
 use std::path::Path;
 
 use assent_ledger::ids::Time;
@@ -8,6 +7,7 @@ use assent_ledger::keys::{KeyError, PublicKey};
 use assent_ledger::note::NoteKey;
 use assent_ledger::saved;
 
+use crate::system::{self, fs};
 use crate::words::{Known, Words};
 use crate::{Attesters, Options, PayloadKeys, parse_payload_keys};
 
@@ -180,7 +180,7 @@ pub(crate) fn payload_keys(words: &Words) -> Result<PayloadKeys, UsageError> {
 /// The time that an option says.
 pub(crate) fn time_of(words: &Words, option: &'static str) -> Result<Option<Time>, UsageError> {
     let Some(text) = words.get(option) else { return Ok(None) };
-    assent_time::parse_time(text, assent_time::now()).map(Some).map_err(|error| invalid(option, error.to_string()))
+    assent_time::parse_time(text, system::now()).map(Some).map_err(|error| invalid(option, error.to_string()))
 }
 
 /// The time of `--until`, which must not be before that of `--since`.

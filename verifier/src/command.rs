@@ -2,8 +2,9 @@
 
 use std::error::Error;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
+use assent_evidence::PAGE;
 use assent_ledger::evidence::{CONTENTS, Contents};
 use assent_ledger::ids::Origin;
 use assent_ledger::limits::NOTE_BYTES_MAX;
@@ -15,6 +16,7 @@ use crate::layout::{self, LedgerDir, read_capped};
 use crate::progress::SavedState;
 use crate::reference::Reference;
 use crate::report::Extent;
+use crate::system::{fs, is_file};
 use crate::walk::{Walker, verify_with};
 use crate::words::{Known, Words};
 use crate::{Options, Report, Verdict, evidence, export};
@@ -33,8 +35,15 @@ pub fn show_progress() {
 
 /// Verifies the path in the arguments. Returns the exit code and the output; an error means that there is no verdict.
 pub fn run(arguments: impl IntoIterator<Item = String>) -> Result<(u8, String), Box<dyn Error>> {
+    run_with_page(arguments).map(|(code, text, _)| (code, text))
+}
+
+/// Also returns the path of the page, if there is one and it matches the proven entries.
+pub(crate) fn run_with_page(
+    arguments: impl IntoIterator<Item = String>,
+) -> Result<(u8, String, Option<PathBuf>), Box<dyn Error>> {
     let all = [&args::SHARED, &ARCHIVE, &evidence::KNOWN, &evidence::report::KNOWN];
-    let Some(words) = Words::read_any(&all, arguments)? else { return Ok((0, args::HELP.to_owned())) };
+    let Some(words) = Words::read_any(&all, arguments)? else { return Ok((0, args::HELP.to_owned(), None)) };
     let options = args::trust(&words)?;
     let input = Input::open(&options.dir)?;
     let ledger = layout::find_ledger(input.directory(), options.origin.as_ref(), &options.root_key)?;
@@ -54,12 +63,12 @@ pub fn run(arguments: impl IntoIterator<Item = String>) -> Result<(u8, String), 
     };
     let Some(directory) = other else {
         only("an archive", &ARCHIVE)?;
-        return archive(&words, &input, ledger.as_ref());
+        return archive(&words, &input, ledger.as_ref()).map(|(code, text)| (code, text, None));
     };
-    if !directory.join(CONTENTS).is_file() {
+    if !is_file(&directory.join(CONTENTS)) {
         only("an export", &EXPORT)?;
         let (verdict, text) = evidence::run_export(&evidence::Task::of(&words)?, &input, &directory)?;
-        return Ok((verdict.exit_code(), text));
+        return Ok((verdict.exit_code(), text, None));
     }
     // If the list is damaged, the options decide, and either check reports the damage.
     let contents = read_capped(&directory.join(CONTENTS), NOTE_BYTES_MAX).ok().flatten();
@@ -67,19 +76,20 @@ pub fn run(arguments: impl IntoIterator<Item = String>) -> Result<(u8, String), 
     if is_report.unwrap_or_else(|| only("", &evidence::KNOWN).is_err()) {
         only("a report", &evidence::report::KNOWN)?;
         let answer = evidence::report::run_on(&evidence::report::Task::of(&words)?, &input)?;
-        return Ok((answer.code, answer.text));
+        let page = answer.accepts_page().then(|| directory.join(PAGE));
+        return Ok((answer.code, answer.text, page));
     }
     only("evidence", &evidence::KNOWN)?;
     let mut task = evidence::Task::of(&words)?;
     task.require_page = true;
     let (verdict, text) = evidence::run_on(&task, &input)?;
-    Ok((verdict.exit_code(), text))
+    Ok((verdict.exit_code(), text, (verdict == Verdict::Valid).then(|| directory.join(PAGE))))
 }
 
 /// Whether an archive's verdict could pass for that of a page. A working directory may have an export or a report beside the archive.
 fn is_mixed(input: &Input, ledger: &LedgerDir, marks: &[&str]) -> io::Result<bool> {
     let mut around = ledger.dir.ancestors().take_while(|directory| directory.starts_with(input.directory()));
-    let is_inside = around.any(|directory| marks.iter().any(|mark| directory.join(mark).exists()));
+    let is_inside = around.any(|directory| marks.iter().any(|mark| fs::metadata(directory.join(mark)).is_ok()));
     Ok(is_inside || (matches!(input, Input::Unpacked(_)) && !input.find(marks)?.is_empty()))
 }
 

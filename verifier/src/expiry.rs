@@ -65,7 +65,7 @@ impl Horizon {
     /// Reads the last seal's time ahead. If that time is forged, the last span fails when its turn comes.
     pub fn read(ledger: &LedgerDir, folders: &[SpanFolder], system: &Hash) -> Horizon {
         let last = folders.iter().rev().find_map(|folder| SpanTail::read(&open_span(ledger, *folder).ok()?, system));
-        Horizon { last_seal: last.map(|tail| tail.sealed).unwrap_or_default(), now: assent_time::now() }
+        Horizon { last_seal: last.map(|tail| tail.sealed).unwrap_or_default(), now: crate::system::now() }
     }
 
     pub fn has_passed(self, until: Time) -> bool {

@@ -1,6 +1,5 @@
 //! Reads a directory that `assent export` wrote: compares its entries with its hashes, and the hashes with its checkpoint.
 
-use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 
@@ -13,6 +12,7 @@ use assent_ledger::tree::Frontier;
 
 use crate::layout::read_capped;
 use crate::side_files::LINE_ENDINGS;
+use crate::system::fs::File;
 
 pub const LINES: &str = "entries.jsonl";
 pub const HASHES: &str = "leaves";

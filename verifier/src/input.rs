@@ -2,12 +2,11 @@
 
 mod unpack;
 
+use std::io;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
-
-use tempfile::TempDir;
 
 use crate::side_files::is_side_file;
+use crate::system::{TempDir, fs, is_file};
 
 /// Levels below the given directory that are searched. Unpacking a zip file adds one or two.
 pub const SEARCH_DEPTH_MAX: usize = 3;
@@ -21,7 +20,7 @@ pub enum Input {
 
 impl Input {
     pub fn open(path: &Path) -> io::Result<Input> {
-        if !path.is_file() {
+        if !is_file(path) {
             return Ok(Input::Given(path.to_owned()));
         }
         let unpacked =
@@ -40,7 +39,7 @@ impl Input {
     pub fn find(&self, files: &[&str]) -> io::Result<Vec<PathBuf>> {
         let mut level = vec![self.directory().to_owned()];
         for _ in 0..=SEARCH_DEPTH_MAX {
-            let found = level.iter().filter(|directory| files.iter().any(|file| directory.join(file).is_file()));
+            let found = level.iter().filter(|directory| files.iter().any(|file| is_file(&directory.join(file))));
             let found: Vec<PathBuf> = found.cloned().collect();
             if !found.is_empty() {
                 return Ok(found);

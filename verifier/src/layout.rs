@@ -1,7 +1,6 @@
 //! The archive's directory: which ledgers, spans and objects are there. Lists names and lengths; never follows symbolic links.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
@@ -17,6 +16,7 @@ use crate::input::SEARCH_DEPTH_MAX;
 use crate::packs::Packs;
 use crate::side_files::is_side_file;
 use crate::stream::Place;
+use crate::system::{self, fs};
 
 /// One ledger's directory.
 #[derive(Debug, Clone)]
@@ -153,7 +153,7 @@ pub fn find_ledger(
     origin: Option<&Origin>,
     root_key: &PublicKey,
 ) -> Result<Option<LedgerDir>, VerifyError> {
-    if dir.is_file() {
+    if system::is_file(dir) {
         let source = io::Error::other("this command needs a directory; unpack the file first");
         return Err(VerifyError::Io { path: dir.to_path_buf(), source });
     }
@@ -205,7 +205,7 @@ pub fn later_archives(dir: &Path) -> Vec<PathBuf> {
 fn subdirectories(dir: &Path) -> io::Result<Vec<PathBuf>> {
     let entries = fs::read_dir(dir)?.collect::<io::Result<Vec<_>>>()?;
     let entries = entries.iter().filter(|entry| !is_side_file(&entry.file_name().to_string_lossy()));
-    Ok(entries.map(fs::DirEntry::path).filter(|path| path.is_dir()).collect())
+    Ok(entries.map(fs::DirEntry::path).filter(|path| system::is_dir(path)).collect())
 }
 
 /// A ledger's own directory, which may have any name. Its prefix, which selects the lineage notes, comes from its first checkpoint or a base.

@@ -33,12 +33,15 @@ mod side_files;
 mod signed;
 mod span;
 mod stream;
+mod system;
 mod terminal;
 mod trust;
 mod walk;
 mod words;
 
 pub mod args;
+#[cfg(target_family = "wasm")]
+pub mod browser;
 pub mod command;
 pub mod evidence;
 #[cfg(feature = "replay")]

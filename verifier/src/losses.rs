@@ -1,7 +1,6 @@
 //! The losses of an archive: those that lineages declare, and those that only an entry records.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::PathBuf;
 
 use assent_evidence::{Loss, Record, kind};
@@ -13,6 +12,7 @@ use assent_ledger::lineage::{self, Lineage, LineageNote};
 
 use crate::finding::{Finding, Kind};
 use crate::layout::{self, LedgerDir, read_capped};
+use crate::system::{self, fs};
 
 /// Follows the verdict of a history with a loss.
 pub const SUMMARY: &str = "; a restore lost entries";
@@ -36,7 +36,7 @@ pub fn declared(first: &LedgerDir, root_key: &PublicKey) -> Vec<Lineage> {
         (is_this && lineage.lost.is_some()).then_some(lineage)
     };
     let files = fs::read_dir(first.dir.join(lineage::NOTES)).into_iter().flatten().flatten();
-    let mut lineages: Vec<_> = files.filter(|file| file.path().is_file()).filter_map(read).collect();
+    let mut lineages: Vec<_> = files.filter(|file| system::is_file(&file.path())).filter_map(read).collect();
     lineages.sort_by_key(|lineage| std::cmp::Reverse(lineage.number));
     lineages
 }

@@ -1,7 +1,6 @@
 //! The second layout's map and packs, presented as the objects that each tenant has in the first layout.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 
 use assent_ledger::archive::{ArchiveError, Part, SpanMap, SpanObject, TenantLine};
 use assent_ledger::limits::SPAN_TENANTS_MAX;
@@ -10,6 +9,7 @@ use assent_ledger::manifest::ManifestObject;
 use crate::VerifyError;
 use crate::layout::SpanDir;
 use crate::stream::{Hashing, Measured};
+use crate::system::fs;
 
 /// What a span's map says, and which packs are there. Nothing of it is signed before the manifest vouches for the map.
 #[derive(Debug, Clone, Default)]

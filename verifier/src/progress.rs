@@ -18,7 +18,6 @@ use assent_ledger::keys::PublicKey;
 use assent_ledger::map::{TenantMap, TenantMapLeaf};
 use assent_ledger::note::Note;
 use assent_ledger::seal::LedgerCreated;
-use assent_platform::files;
 
 use crate::VerifyError;
 use crate::approvers::Audits;
@@ -113,7 +112,7 @@ impl SavedState {
 
     /// Replaces the file in one step. A crash leaves the earlier state, which only costs time.
     pub fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
-        let written = files::replace(path, bytes, files::PRIVATE);
+        let written = crate::system::replace_private(path, bytes);
         written
             .map_err(|error| failed(path, format_args!("the archive is valid, but the state was not saved: {error}")))
     }

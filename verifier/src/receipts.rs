@@ -3,7 +3,6 @@
 mod excerpt;
 
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 
@@ -17,6 +16,7 @@ use assent_ledger::receipt::{RECEIPT_BYTES_MAX, Receipt, ReceiptError};
 use crate::VerifyError;
 use crate::finding::{Finding, Kind};
 use crate::gaps::Gap;
+use crate::system::fs::File;
 
 /// One receipt, as far as it matters for the comparison.
 #[derive(Debug, Clone, Copy)]

@@ -14,6 +14,7 @@ use assent_ledger::map::opaque_tenant_id;
 use crate::anchors::Anchors;
 use crate::input::Input;
 use crate::layout::{self, LedgerDir};
+use crate::system::fs::File;
 use crate::walk::{Walker, verify_with};
 use crate::{Finding, Kind, Options, Report, Verdict};
 
@@ -125,7 +126,7 @@ impl End {
             return Ok(None);
         };
         let span = layout::open_span(&self.ledger, *folder).map_err(io::Error::other)?;
-        let (mut file, mut hash) = (std::fs::File::open(span.path(&SpanObject::Leaves))?, Hash::default());
+        let (mut file, mut hash) = (File::open(span.path(&SpanObject::Leaves))?, Hash::default());
         file.seek(SeekFrom::Start((seq - span.start()) * size_of::<Hash>() as u64))?;
         file.read_exact(&mut hash.0).map(|()| Some(hash))
     }

@@ -1,6 +1,5 @@
 //! Reads objects with large buffers and hashes them on the way: bundles record by record, lists of leaf hashes whole.
 
-use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Take};
 use std::ops::Range;
 use std::path::PathBuf;
@@ -8,6 +7,8 @@ use std::path::PathBuf;
 use assent_ledger::entry::Payloads;
 use assent_ledger::hash::{Hash, Running, leaf_hash_beside};
 use assent_ledger::payload::OVERHEAD_BYTES;
+
+use crate::system::fs::File;
 
 /// Large enough for the longest record and for few system calls, in bytes.
 const BUFFER_BYTES: usize = 1 << 17;

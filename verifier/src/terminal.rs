@@ -23,20 +23,21 @@ pub fn show_progress() {
 /// One line that counts verified entries. It disappears when it is dropped.
 pub struct Meter {
     total: u64,
-    drawn: Instant,
+    /// `None` if progress is not shown. WebAssembly has no clock to read.
+    drawn: Option<Instant>,
     is_visible: bool,
 }
 
 impl Meter {
     pub fn new(total: u64) -> Meter {
-        Meter { total, drawn: Instant::now(), is_visible: false }
+        Meter { total, drawn: SHOWS_PROGRESS.load(Ordering::Relaxed).then(Instant::now), is_visible: false }
     }
 
     pub fn show(&mut self, position: u64) {
-        if SHOWS_PROGRESS.load(Ordering::Relaxed) && self.drawn.elapsed() >= REDRAW_INTERVAL {
+        if self.drawn.is_some_and(|drawn| drawn.elapsed() >= REDRAW_INTERVAL) {
             let percent = position.saturating_mul(100) / self.total.max(1);
             let _ = write!(io::stderr(), "\rverifying entry {position} of {} ({percent} %)", self.total);
-            (self.drawn, self.is_visible) = (Instant::now(), true);
+            (self.drawn, self.is_visible) = (Some(Instant::now()), true);
         }
     }
 }

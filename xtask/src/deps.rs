@@ -92,6 +92,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
         &["assent-calls", "assent-evidence", "assent-ledger", "assent-platform", "assent-time"],
         &["assent-kernel", "assent-timestamp"],
     ),
+    ("assent-verifier-browser", &["assent-ledger", "assent-verifier"], &[]),
     (
         "assent-gateway",
         &["assent-ledger", "assent-mcp", "assent-platform", "assent-requests", "assent-sdk", "assent-telemetry"],

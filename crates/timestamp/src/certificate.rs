@@ -1,8 +1,8 @@
 //! Bridges the gap between the certificates of timestamp authorities and webpki, which is written for TLS.
 
 use rustls_pki_types::{AlgorithmIdentifier, CertificateDer, InvalidSignature, SignatureVerificationAlgorithm};
-use webpki::ALL_VERIFICATION_ALGS;
 
+use crate::ALL_VERIFICATION_ALGS;
 use crate::der::{oid, part, parts};
 
 const RSA: &[u64] = &[1, 2, 840, 113_549, 1, 1, 1];

@@ -2,6 +2,8 @@
 //!
 //! Certificates are judged as of the stamp's own time, so that evidence outlives them. Revocation is not checked: that takes a network.
 
+#[cfg(target_family = "wasm")]
+mod algorithms;
 mod certificate;
 mod der;
 mod response;
@@ -13,9 +15,13 @@ use assent_ledger::ids::Time;
 use assent_ledger::saved;
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, SignatureVerificationAlgorithm, UnixTime};
-use webpki::{ALL_VERIFICATION_ALGS, EndEntityCert, Error, KeyUsage};
+#[cfg(not(target_family = "wasm"))]
+use webpki::ALL_VERIFICATION_ALGS;
+use webpki::{EndEntityCert, Error, KeyUsage};
 use yasna::models::ObjectIdentifier;
 
+#[cfg(target_family = "wasm")]
+use crate::algorithms::ALL_VERIFICATION_ALGS;
 use crate::certificate::{Certificate, OriginalBytes};
 
 const SHA_256: &[u64] = &[2, 16, 840, 1, 101, 3, 4, 2, 1];

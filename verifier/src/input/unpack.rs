@@ -4,16 +4,15 @@
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
-use std::fs::{self, File};
 use std::io::{self, BufReader, Read, Seek as _};
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Component, Path};
 
 use flate2::read::{DeflateDecoder, MultiGzDecoder};
 use rawzip::extra_fields::ExtraFieldId;
 use rawzip::{CompressionMethod, RECOMMENDED_BUFFER_SIZE, ZipArchive};
-use tempfile::TempDir;
 
+use crate::system::fs::{self, File};
+use crate::system::{TempDir, private_directory};
 use crate::terminal::printable;
 
 /// A file may unpack to this many bytes, or to [`RATIO_MAX`] times its size if that is more.
@@ -38,9 +37,7 @@ pub fn unpack(path: &Path) -> io::Result<TempDir> {
     (&mut file).take(512).read_to_end(&mut start)?;
     file.rewind()?;
     let limit = file.metadata()?.len().saturating_mul(RATIO_MAX).max(BYTES_FREE);
-    let private = fs::Permissions::from_mode(0o700);
-    let directory = tempfile::Builder::new().prefix("assent-verify-").permissions(private).tempdir()?;
-    let mut output = Output { directory, names: BTreeSet::new(), limit, used: 0 };
+    let mut output = Output { directory: private_directory()?, names: BTreeSet::new(), limit, used: 0 };
     match start.as_slice() {
         [b'P', b'K', 3 | 5, ..] => zip(file, &mut output)?,
         [0x1f, 0x8b, ..] => tar(MultiGzDecoder::new(file), &mut output)?,
@@ -63,7 +60,7 @@ const NOT_REGULAR: &str = "is a link or a special file; request a copy that has 
 fn zip(file: File, output: &mut Output) -> io::Result<()> {
     let damaged = |error| io::Error::other(format!("the zip file is damaged or incomplete: {error}"));
     let (mut buffer, mut header) = (vec![0; 4 * RECOMMENDED_BUFFER_SIZE], vec![0; 4 * RECOMMENDED_BUFFER_SIZE]);
-    let archive = ZipArchive::from_file(file, &mut buffer).map_err(damaged)?;
+    let archive = ZipArchive::from_seekable(file, &mut buffer).map_err(damaged)?;
     let (mut entries, mut ranges) = (archive.entries(&mut buffer), Vec::new());
     while let Some(record) = entries.next_entry().map_err(damaged)? {
         let (name, entry) = (record.file_path().as_bytes(), archive.get_entry(record.wayfinder()).map_err(damaged)?);

@@ -47,6 +47,11 @@ pub struct Verified {
 }
 
 impl Answer {
+    /// Whether the page's figures match the entries, whatever the assertions' results are.
+    pub(crate) fn accepts_page(&self) -> bool {
+        [Verdict::Valid.exit_code(), EXIT_VIOLATED, EXIT_UNDECIDABLE, EXIT_NOT_CHECKED].contains(&self.code)
+    }
+
     pub(super) fn rejected(verdict: Verdict, reason: &str, format: Format) -> Answer {
         let (code, headline) = (verdict.exit_code(), format!("{verdict}: {reason}"));
         let json = envelope(JSON_FORMAT, verdict.name(), code, &headline);

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
-use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 
@@ -17,6 +16,7 @@ use super::args::PayloadFile;
 use crate::layout::{self, LedgerDir};
 use crate::payloads::{Keys, parse_opened};
 use crate::reference::Reference;
+use crate::system::fs::File;
 
 /// Maximum length of a line: a payload, its commitment and its salt in hexadecimal.
 const LINE_BYTES_MAX: u64 = 2 * PAYLOAD_BYTES_MAX as u64 + 256;
