@@ -10,7 +10,7 @@ set -euo pipefail
 
 # The suites of one line run in order, because some share directories. With JOBS, the lines run concurrently.
 SUITES=(
-    'storage lifecycle'
+    'storage lifecycle browser-verifier'
     'alerts mixed-versions chaos image kubernetes'
     'doors mcp-servers tracing siem tables keycloak agentdojo tau full-disk compat fuzz'
     'frameworks-typescript frameworks-typescript-oldest frameworks-python frameworks-python-oldest packages keys'
@@ -87,7 +87,7 @@ kubernetes() {
 }
 
 case $1 in
-    agentdojo | doors | keycloak) "tests/$1/check.sh" "$target/$1" "$debug" ;;
+    agentdojo | browser-verifier | doors | keycloak) "tests/$1/check.sh" "$target/$1" "$debug" ;;
     alerts)
         tests/kubernetes/first.sh "$first_image"
         tests/alerts/check.sh "$target/alerts" "$debug" "$first_image/target/debug"
