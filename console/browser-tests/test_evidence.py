@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import subprocess
 from pathlib import Path
 
+from local_cluster import PROGRAMS
 from playwright.sync_api import Page, Route, expect
 
 from conftest import Visit
@@ -105,3 +107,21 @@ def test_an_edit_clears_the_result(visit: Visit, dunmore: Tenant) -> None:
 def test_a_position_beyond_the_ledger_is_not_an_outage(visit: Visit, dunmore: Tenant) -> None:
     page = visit(dunmore, "auditor", "/evidence?seq=99999999")
     expect(page.get_by_role("alert")).to_contain_text("no entry 99999999 that you can read; the newest is")
+
+
+def test_a_report_is_downloaded_and_verifies(visit: Visit, dunmore: Tenant) -> None:
+    page = visit(dunmore, "auditor", "/evidence")
+    dunmore.ledger.run("seal")
+    page.get_by_role("button", name="Create report").click()
+    page.get_by_label("Assertions").fill("never requested tool mail.send")
+    page.get_by_label("Period").fill("last year")
+    page.keyboard.press("Enter")
+    expect(page.get_by_role("dialog").get_by_role("alert")).to_contain_text("year, quarter, month or day")
+    assert_accessible(page)
+    page.get_by_label("Period").clear()
+    with page.expect_download() as started:
+        page.get_by_role("button", name="Download report").click()
+    assert started.value.suggested_filename == "report-dunmore.tar.gz"
+    command = [PROGRAMS / "assent-verify", started.value.path(), "--root-key", root_key(dunmore.ledger)]
+    verified = subprocess.run(command, capture_output=True, text=True)
+    assert verified.stdout.startswith("VALID: the report") and "1 of 1 VIOLATED" in verified.stdout, verified

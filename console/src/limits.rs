@@ -81,8 +81,10 @@ pub const NODE_TIMEOUT: Duration = Duration::from_secs(2);
 pub const EXAMINE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Most bundles whose budgets are cached.
 pub const BUNDLES_CACHED_MAX: usize = 256;
-/// Most evidence exports at a time; each is built in memory.
+/// Most evidence exports and reports at a time; each is built in memory.
 pub const EXPORTS_MAX: usize = 2;
+/// Most bytes of a report, before compression.
+pub const REPORT_BYTES_MAX: usize = 128 << 20;
 
 const _: () = assert!(RECHECK_INTERVAL.as_secs() + RECHECK_TIMEOUT.as_secs() < UNCONFIRMED_MAX.as_secs());
 const _: () = assert!(SESSIONS_PER_CREDENTIAL_MAX < SESSIONS_MAX);

@@ -124,6 +124,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
             "assent-bundles",
             "assent-calls",
             "assent-diagnosis",
+            "assent-evidence",
             "assent-export",
             "assent-kernel",
             "assent-ledger",

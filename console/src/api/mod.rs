@@ -9,6 +9,7 @@ mod entries;
 pub mod error;
 mod events;
 mod evidence;
+mod exports;
 mod extract;
 mod kill_switches;
 mod login;
@@ -54,5 +55,6 @@ pub fn routes(app: &App) -> Router<App> {
         .merge(cluster::routes())
         .merge(policy::routes(histories))
         .merge(evidence::routes())
+        .merge(exports::routes())
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
 }

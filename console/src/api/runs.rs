@@ -1,34 +1,23 @@
 //! A run's present state, its release from quarantine or restriction, and its evidence. The index serves its timeline.
 
 use std::collections::BTreeMap;
-use std::io;
 use std::sync::Arc;
 
-use assent_export::{EvidenceRequest, ExportError, Files, Selector, Source, Subject};
-use assent_ledger::keys::SecretKey;
+use assent_export::{EvidenceRequest, Selector, Subject};
 use assent_sdk::v1;
-use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use axum::routing::{get, post};
 use axum::{Extension, Router};
-use flate2::Compression;
-use flate2::write::GzEncoder;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tokio::sync::Semaphore;
-use zeroize::Zeroizing;
 
 use super::error::ApiError;
+use super::exports::{Export, PROGRAM, download, export_error, file_name};
 use super::extract::{ApiResult, Json, Path, Query, TenantQuery};
 use super::policy::history::Histories;
 use super::{budgets, kill_switches, lookup};
 use crate::app::{App, deadline};
-use crate::limits::{EXPORTS_MAX, LEDGER_TIMEOUT};
 use crate::session::{Person, Role};
-
-/// Characters of a run's id in the name of its download.
-const FILE_NAME_CHARS: usize = 48;
-static EXPORTS: Semaphore = Semaphore::const_new(EXPORTS_MAX);
 
 pub fn routes() -> Router<App> {
     Router::new()
@@ -148,45 +137,15 @@ async fn evidence(
     Query(query): Query<TenantQuery>,
 ) -> Result<Response, ApiError> {
     let tenant = person.tenant_for(query.tenant.as_deref())?;
-    person.require(&[Role::TenantAdmin, Role::Auditor])?;
-    let _slot = EXPORTS.acquire().await;
-    let safe = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
-    let name = format!("evidence-{}", id.chars().take(FILE_NAME_CHARS).map(safe).collect::<String>());
+    let export = Export::begin(&person).await?;
+    let name = format!("evidence-{}", file_name(&id));
     let request = EvidenceRequest {
         selector: Selector { tenant, subject: Subject::Run(id), since: None, until: None },
         unredacted: false,
         with_policy: false,
-        reason: format!("Exported from the console by {}", person.subject.as_ref().unwrap_or(&person.name)),
-        program: format!("assent-console {}", env!("CARGO_PKG_VERSION")),
+        reason: export.reason.clone(),
+        program: PROGRAM.to_owned(),
     };
-    // The signature only binds the files together; verification rests on the ledger's root key.
-    let mut seed = Zeroizing::new([0; 32]);
-    getrandom::fill(&mut *seed).map_err(|error| ApiError::internal(error.to_string()))?;
-    let source = Source { client: person.client.clone(), payload_reader: person.client, timeout: LEDGER_TIMEOUT };
-    let built = assent_export::evidence(&source, request, &SecretKey::from_seed(&seed)).await;
-    let files = built.map_err(export_error)?.files;
-    let disposition = format!("attachment; filename=\"{name}.tar.gz\"");
-    let archive = tokio::task::spawn_blocking(move || pack(&name, &files)).await.unwrap_or_else(|e| Err(e.into()));
-    let archive = archive.map_err(|error| ApiError::internal(format!("cannot pack the evidence: {error}")))?;
-    Ok(([(CONTENT_TYPE, "application/gzip"), (CONTENT_DISPOSITION, &disposition)], archive).into_response())
-}
-
-fn export_error(error: ExportError) -> ApiError {
-    match error {
-        ExportError::Client(error) => error.into(),
-        ExportError::Request(message) => ApiError::bad_request(message),
-        error => ApiError::conflict(error.to_string()),
-    }
-}
-
-fn pack(directory: &str, files: &Files) -> io::Result<Vec<u8>> {
-    let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
-    for (path, content) in files {
-        let mut header = tar::Header::new_gnu();
-        header.set_size(content.len() as u64);
-        header.set_mode(0o600);
-        header.set_mtime(assent_time::now().unix_seconds());
-        archive.append_data(&mut header, format!("{directory}/{path}"), content.as_slice())?;
-    }
-    archive.into_inner()?.finish()
+    let built = assent_export::evidence(&export.source, request, &export.key).await;
+    download(name, built.map_err(export_error)?.files).await
 }

@@ -1,9 +1,13 @@
-//! The evidence routes, with a real witness. The browser tests cover the proofs.
+//! The evidence routes, with a real witness, and reports. The browser tests cover the proofs.
 
 use std::fs;
+use std::io::Read;
 use std::process::Command;
 
 use assent_testkit::process::Process;
+use flate2::read::GzDecoder;
+use reqwest::Method;
+use serde_json::json;
 
 use crate::harness::{World, eventually};
 
@@ -49,4 +53,27 @@ async fn the_newest_attestation_is_found_and_seals_are_paged() {
     assert_eq!(seals[0]["start"], seals[1]["size"], "{seals}");
     let older = auditor.get(&format!("/api/evidence?before={}", seals[0]["start"])).await.json;
     assert_eq!(older["seals"][0]["root"], seals[1]["root"]);
+}
+
+#[tokio::test]
+async fn a_report_covers_the_requested_period_and_has_no_payloads() {
+    let world = World::start().await;
+    let auditor = world.sign_in("auditor").await;
+    world.call("run", "read", r#"{"path": "private"}"#).await;
+    for body in [json!({"period": "Q4"}), json!({"period": "2999"}), json!({"assertions": "always ran"})] {
+        assert_eq!(auditor.post("/api/reports", body).await.status, 400);
+    }
+
+    let year = assent_time::now().to_string()[..4].to_owned();
+    let body = json!({"period": year, "assertions": "never allowed tool read where path == \"other\""});
+    let download = auditor.request(Method::POST, "/api/reports").body(body.to_string()).send().await.unwrap();
+    assert_eq!(
+        download.headers()["content-disposition"],
+        format!("attachment; filename=\"report-acme-{year}.tar.gz\"")
+    );
+    let mut tar = Vec::new();
+    GzDecoder::new(&download.bytes().await.unwrap()[..]).read_to_end(&mut tar).unwrap();
+    let tar = String::from_utf8_lossy(&tar);
+    assert!(tar.contains(&format!("\nsince {year}-01-01T")) && tar.contains("Exported from the console by"));
+    assert!(!tar.contains("\"private\""));
 }

@@ -99,10 +99,11 @@ export async function post(path, body, query) {
  * Saves a response as a file. Unlike a link, it reports a failure to the page.
  * @param {string} path
  * @param {Query} [query]
+ * @param {unknown} [body] makes the request a POST
  * @returns {Promise<string>} the file's name
  */
-export async function download(path, query) {
-  const response = await send("GET", apiUrl(path, query));
+export async function download(path, query, body) {
+  const response = await send(body ? "POST" : "GET", apiUrl(path, query), body);
   const link = document.createElement("a");
   link.download = /filename="([^"]+)"/.exec(response.headers.get("Content-Disposition") ?? "")?.[1] ?? "download";
   link.href = URL.createObjectURL(await response.blob());

@@ -9,6 +9,7 @@ import { html } from "../lib/preact.js";
 import { useQuery } from "../lib/router.js";
 import { Archive, Attestations, lockOf } from "./evidence/archive.js";
 import { ProofCheck } from "./evidence/check.js";
+import { ReportAction } from "./evidence/report.js";
 import { Seals } from "./evidence/seals.js";
 
 /**
@@ -29,6 +30,7 @@ export default function Evidence() {
   return html`<${Page}
     title="Evidence"
     subtitle="Check that an entry is in the ledger, and see how the ledger is protected."
+    actions=${html`<${ReportAction} />`}
   >
     <${Loaded} resource=${overview}>
       ${(/** @type {Overview} */ data) => html`
