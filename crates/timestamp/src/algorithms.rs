@@ -10,9 +10,12 @@ use rustls_pki_types::alg_id::{
 use rustls_pki_types::{AlgorithmIdentifier, InvalidSignature, SignatureVerificationAlgorithm};
 use sha2::{Digest as _, Sha256, Sha384, Sha512};
 
-/// The identifiers of the key and of the signature, and a function of key, message and signature that returns `Some` if it is valid.
+/// Returns `Some` if the signature is valid.
+type Verify = fn(key: &[u8], message: &[u8], signature: &[u8]) -> Option<()>;
+
+/// The identifiers of the key and of the signature, and their check.
 #[derive(Debug)]
-struct Algorithm(AlgorithmIdentifier, AlgorithmIdentifier, fn(&[u8], &[u8], &[u8]) -> Option<()>);
+struct Algorithm(AlgorithmIdentifier, AlgorithmIdentifier, Verify);
 
 macro_rules! ecdsa {
     ($key_id:expr, $id:expr, $curve:ident, $hash:ty) => {
