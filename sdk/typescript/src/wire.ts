@@ -351,6 +351,8 @@ export interface CallContext {
   taint?: Array<TaintLabel>;
   /** Idempotency key of the effect; a second call with the same effect is denied. */
   tool_idempotency_key?: string;
+  /** The enforcement point has no such tool, so the call is recorded as denied, also in observe mode. Kernel version 13. */
+  tool_unavailable?: boolean;
   /** The call's expected usage; the tool's declared cost is the minimum. */
   usage?: Usage;
 }
