@@ -195,24 +195,33 @@ impl Comparison {
         if let Some(finding) = findings.into_iter().min_by_key(|finding| walk::weight(finding.kind)) {
             return Err(Failure::Records(finding));
         }
-        let is_whole =
-            |position: u64| position + 1 >= self.checkpoint.size.0 || (self.last > 0 && position >= self.last);
+        let (suffix, unchecked) = self.remarks(confirmed, is_attested);
+        lines.extend(unchecked.map(|text| ("not checked", text)));
+        lines.splice(0..0, (!parts.is_empty()).then(|| ("outside", parts.join("; "))));
+        Ok(Confirmation { suffix, lines })
+    }
+
+    /// The end of the verdict's line and what stays unchecked, given the last position that a record confirms.
+    fn remarks(&self, confirmed: Option<u64>, is_attested: bool) -> (String, Option<String>) {
+        let size = self.checkpoint.size.0;
         let suffix = match confirmed {
-            _ if is_attested => String::new(),
-            Some(position) if is_whole(position) => String::new(),
+            _ if is_attested => return (String::new(), None),
+            Some(position) if position + 1 >= size => return (String::new(), None),
+            Some(position) if self.last > 0 && position >= self.last => {
+                let text = format!(
+                    "whether the ledger was rolled back after entry {position}: your records confirm these entries, but not the checkpoint of size {size}"
+                );
+                return (String::new(), Some(text));
+            }
             Some(position) => format!("; external records confirm it only up to entry {position}"),
             None => UNCONFIRMED.to_owned(),
         };
-        if !suffix.is_empty() {
-            let advice = if self.archive.is_some() {
-                "a newer --archive"
-            } else {
-                "--archive, --known-checkpoint, --receipt or --witness"
-            };
-            lines.push(("not checked", format!("whether the ledger was rolled back before this was made ({advice})")));
-        }
-        lines.splice(0..0, (!parts.is_empty()).then(|| ("outside", parts.join("; "))));
-        Ok(Confirmation { suffix, lines })
+        let advice = if self.archive.is_some() {
+            "a newer --archive"
+        } else {
+            "--archive, --known-checkpoint, --receipt or --witness"
+        };
+        (suffix, Some(format!("whether the ledger was rolled back before this was made ({advice})")))
     }
 
     fn divergence(&self, reason: &str) -> Finding {
