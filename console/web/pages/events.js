@@ -5,7 +5,7 @@ import { Dialog } from "../components/dialog.js";
 import { allPages, ExportButton } from "../components/export.js";
 import { Pager, Search, useFilters } from "../components/filters.js";
 import { Card, Facts, Page, Tabs } from "../components/layout.js";
-import { Payload } from "../components/payload.js";
+import { Payload, Withheld } from "../components/payload.js";
 import { Empty, Loaded } from "../components/states.js";
 import { Table } from "../components/table.js";
 import { Text } from "../components/text.js";
@@ -17,6 +17,7 @@ import { PAGE_ROWS } from "../lib/limits.js";
 import { html } from "../lib/preact.js";
 import { href } from "../lib/router.js";
 
+/** @typedef {import("../lib/session.js").Session} Session */
 /** @typedef {{ role: string, commitment: string }} PayloadRef */
 /** @typedef {{ seq: number, recorded: string, recorder: string, body: Record<string, any>, payloads: PayloadRef[] }} Entry */
 /** @typedef {{ entries: Entry[], next: number | null }} EntryPage */
@@ -32,7 +33,7 @@ const REFUSAL_FIELDS = ["seq", "since", "until", "credential", "subject", "role"
 /** @type {Record<string, import("../components/badge.js").Tone>} */
 const TONES = { success: "ok", failure: "danger", denied: "danger" };
 /** @type {Record<string, string>} */
-const REASONS = { permission_denied: "Not permitted", unauthenticated: "Revoked, expired or disabled" };
+const REASONS = { permission_denied: "Not permitted", unauthenticated: "No longer valid" };
 /** @type {Record<string, string>} */
 const PAYLOADS = { data: "Data", end_user: "End user", attributes: "Other attributes" };
 
@@ -45,30 +46,34 @@ const clock = value => html`<span class="muted"><${Time} value=${value} format="
 
 /** @type {(query: import("../lib/address.js").Query) => Column[]} */
 const eventColumns = query => [
-  { title: "Recorded", width: "132px", secondary: true, cell: row => clock(row.recorded) },
+  { title: "Recorded", width: "124px", cell: row => clock(row.recorded) },
   {
     title: "Type",
     cell: row =>
       html`<a class="row-link" href=${href("/events", { ...query, entry: row.seq })}>${clipped(row.body.type)}</a>`,
   },
   { title: "Actor", secondary: true, cell: row => clipped(row.body.actor) },
-  { title: "Target", cell: row => clipped(row.body.target) },
+  { title: "Target", secondary: true, cell: row => clipped(row.body.target) },
   { title: "Outcome", width: "104px", cell: row => outcome(row.body.outcome) },
   { title: "Recorded by", secondary: true, cell: row => html`<span class="muted">${clipped(row.recorder)}</span>` },
 ];
 
 /** @type {Column[]} */
 const REFUSALS = [
-  { title: "From", width: "132px", secondary: true, cell: row => clock(row.body.since) },
-  { title: "Credential", cell: row => clipped(row.body.credential) },
+  { title: "From", width: "124px", cell: row => clock(row.body.since) },
+  {
+    title: "Credential",
+    cell: ({ body }) =>
+      html`${clipped(body.credential)}
+        <div class="muted">${REASONS[body.reason] ?? body.reason}</div>`,
+  },
   { title: "Subject", secondary: true, cell: row => clipped(row.body.subject) },
   { title: "Method", cell: row => clipped(row.body.method) },
-  { title: "Reason", secondary: true, cell: row => clipped(REASONS[row.body.reason] ?? row.body.reason) },
-  { title: "Requests", numeric: true, width: "88px", cell: row => count(row.body.count) },
+  { title: "Requests", numeric: true, secondary: true, width: "88px", cell: row => count(row.body.count) },
 ];
 
-/** @param {{ entry: Entry }} props */
-function Details({ entry: { seq, recorded, recorder, body, payloads } }) {
+/** @param {{ entry: Entry, session: Session }} props */
+function Details({ entry: { seq, recorded, recorder, body, payloads }, session }) {
   /** @type {(label: string, value: string | undefined) => unknown} */
   const text = (label, value) => value && [label, html`<${Text} value=${value} />`];
   /** @param {string} value */
@@ -85,26 +90,31 @@ function Details({ entry: { seq, recorded, recorder, body, payloads } }) {
     text("Recorded by", recorder),
     ...payloads.map(({ role, commitment }) => [
       PAYLOADS[role] ?? role,
-      html`<${Payload} seq=${seq} commitment=${commitment}>${content}<//>`,
+      session.can.payloads
+        ? html`<${Payload} seq=${seq} commitment=${commitment}>${content}<//>`
+        : html`<${Withheld} payload=${{ state: "forbidden" }} />`,
     ]),
   ];
   return html`<${Facts} items=${items} />
     <p class="muted">The ledger proves who recorded this and when. The rest is the application's statement.</p>`;
 }
 
-/** @param {{ seq: number, onClose: () => void }} props */
-function EventDialog({ seq, onClose }) {
+/** @param {{ seq: number, session: Session, onClose: () => void }} props */
+function EventDialog({ seq, session, onClose }) {
   /** @type {import("../lib/data.js").Resource<EntryPage>} */
   const page = useData("/api/entries", { before: seq + 1, limit: 1 });
   /** @param {EntryPage} found */
   const show = ({ entries: [entry] }) =>
-    entry?.seq === seq ? html`<${Details} entry=${entry} />` : html`<${Empty} icon="search" title="No such event" />`;
+    entry?.seq === seq
+      ? html`<${Details} entry=${entry} session=${session} />`
+      : html`<${Empty} icon="search" title="No such event" />`;
   return html`<${Dialog} title="Event ${seq}" onClose=${onClose} drawer>
     <${Loaded} resource=${page}>${show}<//>
   <//>`;
 }
 
-export default function Events() {
+/** @param {{ session: Session }} props */
+export default function Events({ session }) {
   const [{ view, q, before, entry }, setFilters] = useFilters();
   const refused = view === "refused";
   const request = { refused: String(refused), q: q?.trim(), before, limit: PAGE_ROWS };
@@ -151,6 +161,6 @@ export default function Events() {
       <${Search} label=${refused ? "Search by credential or method" : "Search by type, actor, target or id"} />
     </div>
     <${Card} flush><${Loaded} resource=${page}>${list}<//><//>
-    ${entry && html`<${EventDialog} seq=${Number(entry)} onClose=${() => setFilters({ before, entry: null })} />`}
+    ${entry && html`<${EventDialog} seq=${Number(entry)} session=${session} onClose=${() => setFilters({ before, entry: null })} />`}
   <//>`;
 }

@@ -52,8 +52,11 @@ pub async fn check_policies(
         policies.iter().map(|(environment, policy)| (environment, find(&policy.source).unwrap_or_default())).collect();
     let mut listed = Vec::new();
     if scope.exists && named.iter().any(|(_, references)| !references.is_empty()) {
+        // A monitor's dry run cannot list them.
+        if plan.ledger.client.permissions(plan.ledger.deadline()).await.has_role("monitor") {
+            return Ok(());
+        }
         match plan.ledger.client.all_issuers(scope.list_request(), plan.ledger.deadline).await {
-            // A monitor's dry run cannot list them.
             Err(ClientError::Refused { code, .. }) if code == "FORBIDDEN" => return Ok(()),
             found => listed = found?,
         }

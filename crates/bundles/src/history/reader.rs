@@ -40,6 +40,9 @@ pub async fn source(
     timeout: Duration,
 ) -> Result<Option<Vec<u8>>, ClientError> {
     let Some(commitment) = version.commitment else { return Ok(None) };
+    if !client.permissions(Deadline::after(timeout)).await.reads_all_payloads(tenant) {
+        return Ok(None);
+    }
     match client.verified_payload((tenant, version.seq), &commitment, Deadline::after(timeout)).await {
         Err(ClientError::Refused { code, .. }) if code == "FORBIDDEN" => Ok(None),
         found => Ok(found?.map(|found| found.content)),

@@ -12,9 +12,12 @@ pub async fn fetch_many(
     with_key: bool,
 ) -> Result<Vec<Option<v1::PayloadResponse>>, CliError> {
     let (client, tenant) = (&reader.client, &reader.filter.tenant);
-    let answers = match client.payloads(tenant, commitments, with_key, reader.deadline()).await {
+    let answers = match client.permissions(reader.deadline()).await {
+        permissions if permissions.reads_all_payloads(tenant) => {
+            client.payloads(tenant, commitments, with_key, reader.deadline()).await?
+        }
         // Other roles than admins and auditors read only their own payloads, one at a time.
-        Err(ClientError::Refused { code, .. }) if code == "FORBIDDEN" => {
+        _ => {
             let mut answers = Vec::new();
             for commitment in commitments {
                 let (tenant, commitment) = (tenant.to_owned(), commitment.0.to_vec().into());
@@ -27,7 +30,6 @@ pub async fn fetch_many(
             }
             answers
         }
-        answers => answers?,
     };
     let verified =
         |(answer, commitment): (Option<_>, _)| answer.map(|answer| verify(answer, commitment, with_key)).transpose();

@@ -14,7 +14,7 @@ pub struct Standing(CallRecord);
 
 /// Reads the call of a decision.
 pub async fn of(context: &Context, client: &Client, first: &Decision) -> Result<Standing, CliError> {
-    let history = History { context, client: client.clone(), tenant: String::new(), is_approver: Default::default() };
+    let history = History { context, client: client.clone(), tenant: String::new(), permissions: Default::default() };
     Ok(Standing(history.find(&CallId::Seq(first.response.seq)).await?.at(now())))
 }
 

@@ -53,8 +53,8 @@ pub struct History<'a> {
     pub context: &'a Context,
     pub client: Client,
     pub tenant: String,
-    /// Whether the credential is an approver's, once a call with a vote has raised the question.
-    pub is_approver: OnceCell<bool>,
+    /// The credential's permissions, once a payload is needed.
+    pub permissions: OnceCell<assent_sdk::Permissions>,
 }
 
 impl<'a> History<'a> {
@@ -62,7 +62,7 @@ impl<'a> History<'a> {
     pub fn new(context: &'a Context, tenant: String) -> Result<Self, CliError> {
         let client = context.reader(&tenant)?;
         let tenant = if context.picking_node(&tenant).is_some() { LocalNode::TENANT.to_owned() } else { tenant };
-        Ok(History { context, client, tenant, is_approver: OnceCell::new() })
+        Ok(History { context, client, tenant, permissions: OnceCell::new() })
     }
 
     /// The same with a new connection, for which the local node is started if it has exited.

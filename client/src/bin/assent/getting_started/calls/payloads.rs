@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use assent_calls::{CallRecord, PayloadRef};
 use assent_ledger::hash::Hash;
-use assent_sdk::{ClientError, VerifiedPayload, v1};
+use assent_sdk::{ClientError, Permissions, VerifiedPayload, v1};
 use futures::{StreamExt, TryStreamExt};
 use serde_json::Value;
 use serde_json::value::RawValue;
@@ -93,9 +93,12 @@ impl History<'_> {
         &self,
         wanted: Vec<(&CallRecord, Option<&PayloadRef>)>,
     ) -> Result<Vec<Content>, CliError> {
-        if wanted.iter().filter(|(_, payload)| payload.is_some()).count() > PAYLOAD_REQUESTS_MAX {
+        // Batches are for admins and auditors; an agent reads its own payloads one by one.
+        if wanted.iter().filter(|(_, payload)| payload.is_some()).count() > PAYLOAD_REQUESTS_MAX
+            && let permissions = self.permissions().await
+            && wanted.iter().all(|(call, _)| permissions.reads_all_payloads(&call.tenant))
+        {
             match self.read_batches(&wanted).await {
-                // Batches are for admins and auditors; an agent reads its own payloads one by one.
                 Err(CliError::Client(ClientError::Refused { .. })) => {}
                 result => return result,
             }
@@ -106,25 +109,30 @@ impl History<'_> {
 
     pub(super) async fn read(&self, call: &CallRecord, payload: Option<&PayloadRef>) -> Result<Content, CliError> {
         let Some(payload) = payload else { return Ok(Content::Absent) };
-        let has_votes = call.votes().any(|vote| vote.counted);
-        if has_votes && *self.is_approver.get_or_try_init(|| self.has_approver_role()).await? {
+        let permissions = self.permissions().await;
+        if permissions.has_role("approver") && call.votes().any(|vote| vote.counted) {
             return self.read_as_voter(call, payload).await;
+        }
+        if !permissions.has_role("agent") && !permissions.reads_all_payloads(&call.tenant) {
+            return Ok(Content::Unreadable);
         }
         let found =
             self.client.reader(&call.tenant, self.context.deadline()).payload(payload.seq, &payload.commitment).await?;
         Ok(found.map_or(Content::Unreadable, |found| Content::Bytes(found.content)))
     }
 
-    async fn has_approver_role(&self) -> Result<bool, ClientError> {
-        Ok(self.client.whoami_stale(self.context.deadline()).await?.role == "approver")
+    async fn permissions(&self) -> &Permissions {
+        self.permissions.get_or_init(|| self.client.permissions(self.context.deadline())).await
     }
 
-    /// Tries one counted vote of each voter, because the node knows which subjects are linked to the caller.
+    /// Tries the caller's own vote, then one of each voter, because the node knows which subjects are linked to the caller.
     async fn read_as_voter(&self, call: &CallRecord, payload: &PayloadRef) -> Result<Content, CliError> {
         let Some(payload) = self.voted_version(call, payload).await? else { return Ok(Content::Unreadable) };
+        let permissions = self.permissions().await;
         let votes: BTreeMap<&str, u64> =
             call.votes().filter(|vote| vote.counted).map(|vote| (vote.approver.as_str(), vote.seq)).collect();
-        for vote_seq in votes.into_values() {
+        let own = votes.iter().filter(|(voter, _)| permissions.is_subject(voter));
+        for &vote_seq in own.chain(&votes).map(|(_, seq)| seq) {
             let (tenant, commitment) = (call.tenant.clone(), payload.commitment.0.to_vec().into());
             let request = v1::PayloadRequest { tenant, seq: payload.seq, commitment, vote_seq, ..Default::default() };
             match self.client.payload(request, self.context.deadline()).await {
