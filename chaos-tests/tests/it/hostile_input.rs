@@ -116,8 +116,17 @@ impl World {
         format!("Bearer {}", token.trim_end())
     }
 
+    /// Without the counts of refusals, which the nodes record a minute later.
     async fn size(&mut self) -> u64 {
-        self.cluster.leader_info().await.unwrap().size
+        let size = self.cluster.leader_info().await.unwrap().size;
+        let request = assent_proto::v1::NewestEntriesRequest {
+            before_seq: size,
+            r#type: "assent.request.refused".into(),
+            ..Default::default()
+        };
+        let refusals =
+            self.cluster.client().unwrap().newest_entries(request, super::payload_readers::deadline()).await.unwrap();
+        size - refusals.collect().await.unwrap().len() as u64
     }
 
     /// Every node's process is the one that was started, is ready, and decides a good request.

@@ -6,7 +6,7 @@ use assent_kernel::command::{Caller, PayloadReadCount, RefusalCount};
 use assent_kernel::terms::audit::AccessRefusal;
 use assent_ledger::ids::{TenantId, Time};
 
-use super::limits::{COUNTS_MAX, MINUTE_MICROS, SEPARATE_MAX};
+use super::limits::{COUNTS_MAX, METHODS_MAX, MINUTE_MICROS, SEPARATE_MAX, TENANT_REFUSALS_MAX};
 
 /// The payload text that one response disclosed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -136,6 +136,27 @@ impl<C: Count> Counts<C> {
     }
 }
 
+impl Counts<RefusalCount> {
+    /// [`Counts::add`] within the limits of one credential and one tenant. A leaked token, even a revoked one, must not flood the ledger.
+    pub(super) fn add_refusal(&mut self, mut count: RefusalCount, now: Time) -> bool {
+        let has =
+            |counts: &Self, count: &RefusalCount| counts.0.contains_key(&(count.key(), now.0 - now.0 % MINUTE_MICROS));
+        if !has(self, &count) && self.pending(&count.tenant, Some(&count.credential), METHODS_MAX) == METHODS_MAX {
+            "other".clone_into(&mut count.method);
+        }
+        (has(self, &count) || self.pending(&count.tenant, None, TENANT_REFUSALS_MAX) < TENANT_REFUSALS_MAX)
+            && self.add(count, now)
+    }
+
+    /// The number of counts of a tenant or of one of its credentials, up to `max`.
+    fn pending(&self, tenant: &TenantId, credential: Option<&str>, max: usize) -> usize {
+        let first =
+            (tenant.clone(), credential.unwrap_or_default().to_owned(), String::new(), AccessRefusal::PermissionDenied);
+        let keys = self.0.range((first, 0)..).map(|((key, _), _)| key);
+        keys.take_while(|key| key.0 == *tenant && credential.is_none_or(|name| key.1 == name)).take(max).count()
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -174,6 +195,25 @@ mod tests {
         assert_eq!(take(&mut counts, Some(170)), [(at(60), at(120), 2)]);
         assert_eq!(take(&mut counts, None), [(at(120), at(180), 1)]);
         assert_eq!(counts.len(), 0);
+    }
+
+    #[test]
+    fn a_flood_of_refusals_is_bounded_and_leaves_room_for_other_tenants() {
+        let mut counts = Counts::default();
+        let mut refuse = |tenant: &str, name: usize, method: usize| {
+            let (tenant, credential) = (TenantId::new(tenant).unwrap(), name.to_string());
+            let caller = Caller { tenant, subject: None, attested: false, role: Role::Agent, credential };
+            counts.add_refusal(
+                RefusalCount::one(caller, method.to_string(), AccessRefusal::Unauthenticated, at(5)),
+                at(5),
+            )
+        };
+        assert!((0..100).all(|method| refuse("acme", 0, method)));
+        let kept = (1..2 * TENANT_REFUSALS_MAX).filter(|name| refuse("acme", *name, 0)).count();
+        assert_eq!(kept, TENANT_REFUSALS_MAX - METHODS_MAX - 1);
+        assert!(refuse("acme", 0, 0) && refuse("acme", 0, 100) && refuse("zeta", 1, 0));
+        let first: Vec<_> = counts.take(None, usize::MAX).into_iter().filter(|count| count.credential == "0").collect();
+        assert_eq!((first.len(), first.iter().map(|count| count.count).sum()), (METHODS_MAX + 1, 102));
     }
 
     #[test]

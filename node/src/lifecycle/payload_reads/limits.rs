@@ -8,6 +8,10 @@ pub(super) const MINUTE_MICROS: u64 = 60_000_000;
 pub(super) const SEPARATE_MAX: usize = 10_000;
 /// With this many unrecorded counts, the reads of further readers are dropped.
 pub(super) const COUNTS_MAX: usize = 100_000;
+/// With this many unrecorded counts of one credential's refusals, its further methods are counted together.
+pub(super) const METHODS_MAX: usize = 8;
+/// With this many unrecorded counts of one tenant's refusals, those of further credentials are dropped.
+pub(super) const TENANT_REFUSALS_MAX: usize = 1_000;
 /// Counts that are proposed concurrently.
 pub(super) const IN_FLIGHT_MAX: usize = 64;
 /// How often a node looks for counts that are due, and retries.

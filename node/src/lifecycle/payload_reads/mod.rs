@@ -93,7 +93,9 @@ pub(crate) fn count_refusal(reads: &PayloadReads, store: &Store, tenant: &Tenant
 
 /// Counts a request that was refused to a known credential.
 pub(crate) fn count_refused_request(reads: &PayloadReads, store: &Store, count: RefusalCount, now: Time) {
-    if version_in_force(store.view().as_ref()) >= FIRST_REFUSALS_VERSION && !reads.refused_requests().add(count, now) {
+    if version_in_force(store.view().as_ref()) >= FIRST_REFUSALS_VERSION
+        && !reads.refused_requests().add_refusal(count, now)
+    {
         reads.dropped.inc();
     }
 }

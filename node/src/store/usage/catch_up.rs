@@ -2,7 +2,7 @@
 //! that the database came from.
 
 use assent_kernel::decide::is_offboarded;
-use assent_kernel::event::{EventBody, PolicyDecision, QuotaExceeded};
+use assent_kernel::event::{EventBody, PolicyDecision, QuotaExceeded, RequestsRefused};
 use assent_kernel::state::{StateKey, StateRead};
 use assent_ledger::chain::Head;
 use assent_ledger::entry::EntryView;
@@ -71,7 +71,7 @@ impl Generation {
             let (_, leaf) = row?;
             let entry = EntryView::parse(&leaf).map_err(|_| StoreError::Malformed("entry"))?;
             let tenant = TenantId::new(entry.tenant).map_err(|_| StoreError::Malformed("entry"))?;
-            let is_needed = matches!(entry.kind, PolicyDecision::KIND | QuotaExceeded::KIND);
+            let is_needed = matches!(entry.kind, PolicyDecision::KIND | QuotaExceeded::KIND | RequestsRefused::KIND);
             let body = is_needed.then(|| EventBody::from_value(entry.kind, &entry.body_value().ok()?)?.ok()).flatten();
             let payloads: u64 = entry.payloads().map(|payload| payload.length).sum();
             update.count_entry(&tenant, entry.time, leaf.len() as u64 + payloads, body.as_ref());

@@ -68,6 +68,10 @@ impl<'a> Update<'a> {
 
     /// Counts an entry. Only the bodies of decisions and of refusals matter.
     pub(super) fn count_entry(&mut self, tenant: &TenantId, time: Time, bytes: u64, body: Option<&EventBody>) {
+        // Otherwise a revoked token could use up the tenant's quota.
+        if matches!(body, Some(EventBody::RequestsRefused(_))) {
+            return;
+        }
         let Some(usage) = self.tenant(tenant) else { return };
         let day = Day::of(time);
         let ended =
