@@ -21,8 +21,8 @@ struct Asset {
 
 const ASSETS: &[Asset] = include!(concat!(env!("OUT_DIR"), "/assets.rs"));
 /// The first path segments of the pages. The browser routes within them.
-const PAGES: [&str; 10] =
-    ["", "approvals", "activity", "runs", "policy", "people", "evidence", "usage", "cluster", "sign-in"];
+const PAGES: [&str; 11] =
+    ["", "approvals", "activity", "runs", "events", "policy", "people", "evidence", "usage", "cluster", "sign-in"];
 
 /// Each asset with its entity tag.
 static BY_PATH: LazyLock<HashMap<&str, (&Asset, String)>> = LazyLock::new(|| {

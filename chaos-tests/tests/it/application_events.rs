@@ -76,15 +76,21 @@ async fn a_file_keeps_its_order_within_a_quota_and_continues_after_a_wrong_line(
     let line =
         format!("--token-file ci.token --request-id {} record --file events.jsonl", Client::request_id().unwrap());
     let stopped = assent(&real, &line).await;
-    refused(&stopped, "stopped after recording 180 events");
+    refused(&stopped, "180 events had been recorded");
     refused(&stopped, "line 181");
+    refused(&stopped, "--skip 180 --request-id");
     std::fs::write(&path, right).unwrap();
     assert!(
         done(assent(&real, &format!("{line} --receipt-out receipts")).await)
             .contains("recorded 20 events; 180 already")
     );
+    assert!(done(assent(&real, &format!("{line} --skip 190")).await).contains("recorded 0 events; 10 already"));
     assert_eq!(targets(&real).await, (0..200).collect::<Vec<_>>());
     assert_eq!(std::fs::read_to_string(real.cluster.dir().join("receipts")).unwrap().lines().count(), 200);
+    assert_eq!(
+        done(assent(&real, "--token-file ci.token receipt verify receipts").await).matches("VALID").count(),
+        200
+    );
     assert!(!entries(&real.cluster.client().unwrap(), "assent.quota.exceeded").await.is_empty());
 }
 
@@ -92,6 +98,13 @@ async fn a_file_keeps_its_order_within_a_quota_and_continues_after_a_wrong_line(
 async fn a_recorder_reads_only_its_identity_and_public_facts_of_the_cluster() {
     let (real, recorder) = cluster("events-role", 1).await;
     assert!(!recorder.record_event(&Event::new("t"), deadline()).await.unwrap().receipt.is_empty());
+    let deliver = async |data: &str| {
+        let mut event = Event::new("t");
+        (event.id, event.data) = (Some("1".into()), serde_json::from_str(data).unwrap());
+        recorder.record_event(&event, deadline()).await.map(|result| result.replayed).ok()
+    };
+    assert_eq!(deliver(r#"{"a":1,"b":2}"#).await, Some(false));
+    assert_eq!([deliver(r#"{ "b": 2, "a": 1 }"#).await, deliver(r#"{"a":1,"b":3}"#).await], [Some(true), None]);
     let raw = RawClient::connect(&real.keys_dir(), real.cluster.nodes()[0].ports.client).await.unwrap();
     let (mut answered, mut forbidden) = (BTreeSet::new(), 0);
     for method in SERVICES.iter().flat_map(|service| service.methods) {
@@ -151,4 +164,24 @@ async fn each_refusal_of_a_known_credential_is_counted_once_and_strangers_not_at
         methods.map(|(method, count)| (format!("credential:{name} {method} {reason}"), count))
     });
     assert_eq!(counts, expected.collect());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn ordinary_reads_of_each_role_are_no_refusals() {
+    let (mut real, _) = cluster("no-refusals", 1).await;
+    real.agent(TENANT).evaluate_many((0..80).map(allowed_call).collect(), deadline()).await.unwrap();
+    for role in ["approver", "monitor", "tenant-admin", "auditor"] {
+        done(
+            assent(&real, &format!("credential issue --tenant acme --name {role} --role {role} --out {role}.token"))
+                .await,
+        );
+        for line in ["calls --tenant acme", "policy history --tenant acme", "entries"] {
+            done(assent(&real, &format!("--token-file {role}.token {line}")).await);
+        }
+    }
+    done(assent(&real, "calls --tenant acme").await);
+    real.cluster.stop(0).await.unwrap();
+    real.cluster.start(0).unwrap();
+    real.cluster.wait_ready().await.unwrap();
+    assert_eq!(entries(&real.cluster.client().unwrap(), "assent.request.refused").await, []);
 }

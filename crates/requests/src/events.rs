@@ -18,8 +18,8 @@ const EVENTS_MAX: usize = 1_000;
 /// Each event with its own request id, which depends only on the request's id and the event's position.
 pub fn event_commands(request: &v1::RecordEventsRequest) -> Result<Vec<(RequestId, NewEvent)>, Malformed> {
     let (base, count) = (request_id(&request.request_id)?, request.events.len());
-    if !(1..=EVENTS_MAX).contains(&count) {
-        return Err(wrong("events", format_args!("has {count} items"), format_args!("a list of 1 to {EVENTS_MAX}")));
+    if count > EVENTS_MAX {
+        return Err(wrong("events", format_args!("has {count} items"), format_args!("a list of at most {EVENTS_MAX}")));
     }
     let command = |(index, json): (u64, &[u8])| {
         let number = request.offset.checked_add(index).ok_or_else(|| wrong("offset", "is too large", "below 2^63"))?;
@@ -40,7 +40,7 @@ fn event(number: u64, json: &[u8]) -> Result<NewEvent, Malformed> {
     event.outcome = object.parsed("outcome", "success, failure, denied or unknown", |text| {
         EventOutcome::from_name(&text.to_ascii_lowercase())
     })?;
-    event.time = object.parsed("time", "an RFC 3339 time such as 2026-01-02T03:04:05Z", rfc_3339)?;
+    event.time = object.parsed("time", "an RFC 3339 time from 1970 on, such as 2026-01-02T03:04:05Z", rfc_3339)?;
     event.end_user = object.name("end_user")?;
     if is_cloud_event {
         read_cloud_event(object, &mut event)?;
@@ -170,7 +170,7 @@ mod tests {
             let Malformed(message) = commands(10, &[r#"{"type":"a"}"#, json]).unwrap_err();
             assert!(message.starts_with("event 12") && message.contains(cause), "{message}");
         }
-        assert!(commands(0, &[]).is_err() && commands(0, &[r#"{"type":"a"}"#; EVENTS_MAX + 1]).is_err());
+        assert!(commands(0, &[]).unwrap().is_empty() && commands(0, &[r#"{"type":"a"}"#; EVENTS_MAX + 1]).is_err());
     }
 
     #[test]

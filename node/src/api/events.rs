@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use assent_kernel::command::{Caller, Command, CommandBody, NewEvent};
 use assent_kernel::decide::{event_payloads, prepare};
-use assent_kernel::event::ApplicationEvent;
+use assent_kernel::event::{ATTRIBUTES_ROLE, ApplicationEvent, DATA_ROLE};
 use assent_kernel::machine::CommandAnswer;
 use assent_kernel::refusal::Refusal;
 use assent_ledger::entry::EntryView;
@@ -69,7 +69,7 @@ impl Api {
         let caller = self.caller(metadata).await?;
         self.turns.wait(&caller.tenant).await;
         let submissions = self.check_events(&caller, &request).await?;
-        Ok(RecordEventsResponse { results: self.commit_events(submissions).await? })
+        Ok(RecordEventsResponse { results: self.commit_events(&request.request_id, submissions).await? })
     }
 
     /// Refuses the whole list if the current state would refuse one of its events.
@@ -80,7 +80,8 @@ impl Api {
         let is_current = self.node.gate().admit().is_ok() && self.node.leadership.has_applied_own_entry();
         for (index, (request_id, event)) in (1..).zip(&events) {
             let number = request.offset.saturating_add(index);
-            if event.id.is_some() && by_id.insert((&event.source, &event.id), event).is_some_and(|other| other != event)
+            if event.id.is_some()
+                && by_id.insert((&event.source, &event.id), event).is_some_and(|other| !is_same(other, event))
             {
                 return Err(id_reused(number, "an earlier event of this request"));
             }
@@ -102,7 +103,11 @@ impl Api {
     }
 
     /// Queues the events in order, and stops at the first that is not admitted. A crash leaves a part of them recorded; a retry adds the rest.
-    async fn commit_events(&self, submissions: Vec<Submission>) -> Result<Vec<RecordedEvent>, ApiError> {
+    async fn commit_events(
+        &self,
+        request_id: &str,
+        submissions: Vec<Submission>,
+    ) -> Result<Vec<RecordedEvent>, ApiError> {
         let (mut queued, mut failure) = (Vec::new(), None);
         for submission in &submissions {
             // Known events bypass the quotas. Otherwise the retries of a long list could use them up without any progress.
@@ -133,7 +138,14 @@ impl Api {
         match failure {
             None => Ok(results),
             Some(error) if results.is_empty() && !is_in_doubt => Err(error),
-            Some(error) => Err(errors::after_commit(error)),
+            Some(error) => {
+                let (done, count) = (results.len(), submissions.len());
+                let message = format!(
+                    "at least {done} of the {count} events of request {request_id} are recorded, but {}",
+                    error.message
+                );
+                Err(errors::after_commit(errors::with_message(error, message)))
+            }
         }
     }
 
@@ -150,25 +162,41 @@ impl Api {
         Ok(RecordedEvent { seq: seq.0, replayed: answer.replayed, receipt: receipt.into() })
     }
 
-    /// Fails if the entry at `seq` is another event. Taking it for a redelivery would lose it. An erased payload is compared by its length.
+    /// Fails if the entry at `seq` is another event. Taking it for a redelivery would lose it. An erased payload matches any.
     fn compare_event(&self, number: u64, event: &NewEvent, seq: Seq) -> Result<(), ApiError> {
         let store = self.node.store();
         let leaf = store.entry(seq).map_err(errors::storage)?.ok_or(ResponseError::MissingEntry(seq))?;
         let entry = EntryView::parse(&leaf).map_err(|error| ResponseError::MalformedEntry(seq, error))?;
         let tenant = assent_ledger::ids::TenantId::new(entry.tenant).map_err(ResponseError::MalformedTenant)?;
-        let payloads = event_payloads(event);
+        let mut payloads = event_payloads(event);
+        payloads.retain(|payload| payload.role != ATTRIBUTES_ROLE);
+        let stored: Vec<_> = entry.payloads().filter(|payload| payload.role != ATTRIBUTES_ROLE).collect();
         let mut is_same = entry.body_value().is_ok_and(|body| body == ApplicationEvent::from(event).to_value())
-            && entry.payloads().count() == payloads.len();
-        for stored in entry.payloads() {
-            let bytes = payloads.iter().find(|payload| payload.role == stored.role).map(|payload| &payload.bytes);
-            is_same &= match (bytes, store.payload(&tenant, &stored.commitment).map_err(errors::storage)?) {
-                (Some(bytes), Some(opened)) => opened.bytes[..] == bytes[..],
-                (Some(bytes), None) => stored.length == bytes.len() as u64,
-                (None, _) => false,
-            };
+            && stored.len() == payloads.len();
+        for stored in stored {
+            let sent = payloads.iter().find(|payload| payload.role == stored.role);
+            let opened = store.payload(&tenant, &stored.commitment).map_err(errors::storage)?;
+            is_same &= sent.is_some_and(|sent| {
+                opened.is_none_or(|opened| {
+                    opened.bytes[..] == sent.bytes[..]
+                        || (sent.role == DATA_ROLE && is_same_json(&opened.bytes, &sent.bytes))
+                })
+            });
         }
         if is_same { Ok(()) } else { Err(id_reused(number, &format!("entry {seq}"))) }
     }
+}
+
+/// Whether two deliveries are one event. Brokers and tracers change the other attributes and the layout of JSON on the way.
+fn is_same(one: &NewEvent, other: &NewEvent) -> bool {
+    let has_same_data = one.data == other.data
+        || one.data.as_ref().zip(other.data.as_ref()).is_some_and(|(one, other)| is_same_json(one, other));
+    ApplicationEvent::from(one) == ApplicationEvent::from(other) && one.end_user == other.end_user && has_same_data
+}
+
+fn is_same_json(one: &[u8], other: &[u8]) -> bool {
+    let parse = |bytes: &[u8]| serde_json::from_slice::<serde_json::Value>(bytes).ok();
+    parse(one).is_some_and(|value| Some(value) == parse(other))
 }
 
 fn id_reused(number: u64, other: &str) -> ApiError {

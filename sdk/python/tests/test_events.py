@@ -33,9 +33,11 @@ def test_an_event_is_recorded_once(recorder):
         recorder.record("deploy.finished", data={"cost": Decimal("2.5")}, **fields)
 
 
-def test_a_list_keeps_its_order_and_takes_cloud_events(recorder):
+def test_a_list_keeps_its_order_and_takes_cloud_events(node, recorder, run_name):
     cloud = {"specversion": "1.0", "type": "b", "source": "/s", "id": "1", "subject": "x"}
-    first, second = recorder.record_all(iter([{"type": "a"}, cloud]))
+    with node.assent().run(run_name, user="ada"):
+        first, second = recorder.record_all(iter([{"type": "a"}, cloud]))
+    assert [leaf(each)["payloads"][0]["role"] for each in (first, second)] == ["end_user"] * 2
     assert first.seq < second.seq and leaf(second)["body"]["target"] == "x"
     assert recorder.record_all([]) == []
 

@@ -1,9 +1,5 @@
 //! Recording application events.
 
-use std::collections::BTreeMap;
-
-use assent_ledger::entry::EntryView;
-use assent_ledger::json::Value;
 use assent_proto::v1;
 use assent_proto::v1::events_client::EventsClient;
 use serde::Serialize;
@@ -13,9 +9,7 @@ use crate::call::{ANSWER_BYTES_MAX, call};
 use crate::client::{Client, fill_id};
 use crate::deadline::Deadline;
 use crate::error::{ClientError, Kind};
-use crate::trust::same;
-
-const ENTRY_TYPE: &str = "assent.application.event";
+use crate::trust::check_event;
 
 /// An application event. Only `data` and `end_user` can be erased later.
 #[derive(Clone, Default, Serialize)]
@@ -89,20 +83,6 @@ impl Client {
     async fn verify_event(&self, event: &[u8], result: &v1::RecordedEvent) -> Result<(), ClientError> {
         let Some(trust) = &self.trust else { return Ok(()) };
         let receipt = trust.receipt(self, &result.receipt).await?;
-        let check = || {
-            let entry = EntryView::parse(receipt.leaf())?;
-            same("seq", &entry.seq.to_string(), &result.seq.to_string())?;
-            same("type", entry.kind, ENTRY_TYPE)?;
-            same("tenant", entry.tenant, self.tenant.as_deref().unwrap_or(entry.tenant))?;
-            let (body, sent) =
-                (entry.body_value()?, serde_json::from_slice::<BTreeMap<String, &RawValue>>(event).unwrap_or_default());
-            for field in ["type", "id"] {
-                if let Some(text) = sent.get(field).and_then(|value| serde_json::from_str::<String>(value.get()).ok()) {
-                    same(field, body.get(field).and_then(Value::as_str).unwrap_or_default(), &text)?;
-                }
-            }
-            Ok::<_, crate::TrustError>(())
-        };
-        Ok(check()?)
+        Ok(check_event(&receipt, event, result.seq, self.tenant.as_deref())?)
     }
 }

@@ -179,6 +179,11 @@ pub async fn events(play: &mut Play<'_>) {
     let second = play.ok("Events.Record", "admin", events).await["results"].take();
     assert_eq!([&first[0]["replayed"], &second[0]["replayed"], &second[1]["replayed"]], [false, true, false]);
     assert_eq!(first[0]["seq"], second[0]["seq"]);
+    let delivery =
+        |trace: u8| json!({"specversion": "1.0", "type": "t", "source": "s", "id": "2", "traceparent": trace});
+    let results =
+        play.ok("Events.Record", "admin", json!({"events": [delivery(1), delivery(2)]})).await["results"].take();
+    assert_eq!(results[0]["seq"], results[1]["seq"]);
     play.refused("Events.Record", "admin", json!({"events": [{"type": "deploy", "id": "1"}]}), "REQUEST_ID_REUSED")
         .await;
     play.refused("Events.Record", "admin", json!({"events": [{"type": "assent.run.opened"}]}), "MALFORMED").await;

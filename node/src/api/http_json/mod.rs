@@ -204,7 +204,7 @@ impl Gateway {
         let path = request.uri().path().to_owned();
         let fields = route.matches(&path).unwrap_or_default();
         let mut message = query::message(route.method.input, &fields, None)?;
-        if let Some(format) = events::Format::of(route, request.headers()) {
+        if let Some(format) = events::Format::of(route, request.headers())? {
             let request_id = dare::id(request.headers())?;
             let (body, room) = self.whole(request, MESSAGE_BYTES_MAX).await?;
             return Ok((format.message(request_id, &body)?, room));

@@ -71,7 +71,7 @@ fn number(name: &str, value: &str, max: u64) -> Result<u64, ApiError> {
 }
 
 /// Text without its percent signs; in a query, plus signs stand for spaces.
-fn decoded(at: &str, text: &str, query: bool) -> Result<String, ApiError> {
+pub fn decoded(at: &str, text: &str, query: bool) -> Result<String, ApiError> {
     let right = "UTF-8 in which each percent sign is followed by two hexadecimal digits";
     let mut out = Vec::with_capacity(text.len());
     let mut bytes = text.bytes();

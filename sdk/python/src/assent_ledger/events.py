@@ -77,14 +77,21 @@ class EventMethods:
 def event_of(kind: str, fields: Mapping[str, Any]) -> dict[str, object]:
     if unknown := fields.keys() - EventFields.__annotations__.keys():
         raise TypeError(f"{min(unknown)} is not a field of an event; put it in data")
-    user = fields.get("end_user")
-    return {**fields, "type": kind, "end_user": current().user if user is None else checked_user(user)}
+    return {**fields, "type": kind}
+
+
+def with_end_user(event: Mapping[str, Any]) -> dict[str, Any]:
+    """The event with its own end user, or else that of the enclosing block."""
+    user = event.get("end_user", event.get("enduser"))
+    if user is not None and "end_user" not in event:
+        return dict(event)
+    return {**event, "end_user": current().user if user is None else checked_user(user)}
 
 
 def record(caller: Caller, events: Iterable[Mapping[str, object]]) -> Steps[list[RecordedEvent]]:
     if isinstance(events, Mapping | str):
         raise TypeError("record_all takes a list of events; for one event, use record")
-    sent: list[Any] = [data(event) for event in events]
+    sent: list[Any] = [data(with_end_user(event)) for event in events]
     if not sent or replay_of("an event"):
         return [RecordedEvent(0, True, "") for _ in sent]
     answer = yield from ask("/v1/events", {"request_id": request_id.fresh(), "events": sent}, caller.patience)

@@ -106,22 +106,27 @@ impl Guard {
     }
 
     /// Records the denial of a call whose tool the enforcement point lacks, whatever the policy says about it.
-    ///
-    /// A node of an earlier release decides it like any other call. It is not redeemed, so nothing may run even then.
+    /// Before kernel version 13 it records nothing and fails.
     pub async fn deny_unavailable(
         &self,
         scope: &Scope,
         call: &CallRequest,
         trace_id: &str,
     ) -> Result<Decision, Rejection> {
-        call.check()?;
+        // A node of an earlier release would ignore the flag, and might charge a budget or ask for an approval.
+        let info = self.request(&(), |client: Client, (), deadline| async move { client.cluster_info(deadline).await });
+        if info.await?.kernel_version < 13 {
+            return Err(Rejection::refused("recording it needs kernel version 13"));
+        }
+        // Arguments that cannot be decided must not hide the attempt.
+        let arguments = if call.check().is_ok() { &call.arguments } else { "{}" };
         let request = v1::EvaluateRequest {
             request_id: Client::request_id()?,
             run_id: scope.run.clone(),
             trace_id: trace_id.to_owned(),
             agent: scope.agent.clone(),
             context: Some(v1::CallContext { tool_unavailable: true, ..self.conversation.context() }),
-            ..envelope(scope, &call.tool, &call.arguments)
+            ..envelope(scope, &call.tool, arguments)
         };
         let send = |client: Client, request, deadline| async move { client.evaluate(request, deadline).await };
         let decision = self.request(&request, send).await?;

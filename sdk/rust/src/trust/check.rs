@@ -1,9 +1,12 @@
 //! Does the leaf on the record say what the answer says, and is it about what was asked?
 
+use std::collections::BTreeMap;
+
 use assent_ledger::entry::EntryView;
 use assent_ledger::json::Value;
 use assent_ledger::receipt::VerifiedReceipt;
 use assent_proto::v1;
+use serde_json::value::RawValue;
 
 use super::error::TrustError;
 
@@ -27,6 +30,27 @@ pub(crate) fn check_decision(
     let body = view.body_value()?;
     check_response(&view, &body, response, tenant)?;
     request.map_or(Ok(()), |request| check_request(&view, &body, request))
+}
+
+/// Checks that a receipt is for an application event with the sent type and id, at the stated position.
+pub(crate) fn check_event(
+    receipt: &VerifiedReceipt,
+    event: &[u8],
+    seq: u64,
+    tenant: Option<&str>,
+) -> Result<(), TrustError> {
+    let view = EntryView::parse(receipt.leaf())?;
+    same("seq", &view.seq.to_string(), &seq.to_string())?;
+    same("type", view.kind, "assent.application.event")?;
+    same("tenant", view.tenant, tenant.unwrap_or(view.tenant))?;
+    let body = view.body_value()?;
+    let sent: BTreeMap<String, &RawValue> = serde_json::from_slice(event).unwrap_or_default();
+    for field in ["type", "id"] {
+        if let Some(stated) = sent.get(field).and_then(|value| serde_json::from_str::<String>(value.get()).ok()) {
+            same(field, text(&body, field), &stated)?;
+        }
+    }
+    Ok(())
 }
 
 /// The answer's fields against the leaf: position, decision id, request id, verdict, what is enforced, codes, run and tenant.
@@ -133,7 +157,7 @@ fn codes(body: &Value) -> impl Iterator<Item = u64> {
     body.get("codes").and_then(Value::as_list).unwrap_or_default().iter().filter_map(Value::as_int)
 }
 
-pub(crate) fn same(field: &'static str, recorded: &str, stated: &str) -> Result<(), TrustError> {
+fn same(field: &'static str, recorded: &str, stated: &str) -> Result<(), TrustError> {
     if recorded == stated {
         return Ok(());
     }

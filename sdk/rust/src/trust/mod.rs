@@ -13,7 +13,7 @@ mod signatures;
 pub use error::TrustError;
 pub use keys::Trust;
 
-pub(crate) use check::{check_decision, same};
+pub(crate) use check::{check_decision, check_event};
 
 use assent_ledger::checkpoint::VerifiedCheckpoint;
 use assent_ledger::cosignature::Cosigned;

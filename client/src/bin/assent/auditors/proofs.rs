@@ -46,7 +46,7 @@ pub struct CheckProofArgs {
 /// Receipt commands.
 #[derive(Debug, Subcommand)]
 pub enum Receipt {
-    /// Verify a receipt
+    /// Verify a receipt, or one on each line
     Verify {
         /// The receipt
         #[arg(value_name = "FILE")]
@@ -144,13 +144,23 @@ fn offline_checkpoint(context: &Context, list: &std::path::Path, note: &[u8]) ->
 pub async fn receipt(context: &Context, command: Receipt) -> Result<(), CliError> {
     let Receipt::Verify { file, endorsements } = command;
     let bytes = files::read(&file)?;
-    let verified = match endorsements {
-        Some(list) => offline_receipt(context, &list, &bytes)?,
-        None => {
-            let (client, trust) = context.verifying_client()?;
-            trust.receipt(&client, bytes.trim_ascii_end()).await?
-        }
-    };
+    let mut online = None;
+    // An empty file is one empty line, which fails.
+    for line in bytes.trim_ascii_end().split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii_end) {
+        let verified = match &endorsements {
+            Some(list) => offline_receipt(context, list, line)?,
+            None => {
+                let connected = online.take().map_or_else(|| context.verifying_client(), Ok)?;
+                let (client, trust) = &*online.insert(connected);
+                trust.receipt(client, line).await?
+            }
+        };
+        print_receipt(context, &verified)?;
+    }
+    Ok(())
+}
+
+fn print_receipt(context: &Context, verified: &VerifiedReceipt) -> Result<(), CliError> {
     let view = EntryView::parse(verified.leaf()).map_err(|e| CliError::Failed(e.to_string()))?;
     let value = json!({
         "valid": true, "seq": verified.seq().to_string(), "time": verified.time().to_string(),

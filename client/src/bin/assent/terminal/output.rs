@@ -25,7 +25,7 @@ pub enum CliError {
     #[error("{0}")]
     Failed(String),
     /// A command failed after it had recorded a part of its input.
-    #[error("{0}. Then: {1}")]
+    #[error("{1}\n{0}")]
     Partial(String, Box<CliError>),
     /// The reader has closed the output, as `| head` does. No message is printed.
     #[error("the output was closed")]

@@ -6,6 +6,7 @@ use std::collections::VecDeque;
 use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use assent_sdk::{Client, ClientError, Event, v1};
 use clap::Args;
@@ -19,6 +20,8 @@ use crate::terminal::output::{CliError, cannot, counted, warn};
 /// Most events, and most bytes, that are sent in one request.
 const CHUNK_EVENTS_MAX: usize = 1_000;
 const CHUNK_BYTES_MAX: usize = 3 << 20;
+/// A busy ledger remembers a request id for only ten minutes, so a long run takes a new one in time.
+const REQUEST_ID_AGE_MAX: Duration = Duration::from_secs(120);
 
 /// One event, or a file of them.
 #[derive(Debug, Args)]
@@ -54,6 +57,9 @@ pub struct RecordArgs {
     #[arg(long, value_name = "FILE", conflicts_with_all = ["kind", "actor", "target", "outcome", "end_user", "data", "source", "id", "time"])]
     #[allow(clippy::doc_markdown, reason = "help text")]
     file: Option<PathBuf>,
+    /// Skip the first N events of the file, to continue an interrupted run
+    #[arg(long, value_name = "N", requires = "file", default_value_t = 0, hide_default_value = true)]
+    skip: u64,
     /// Write the receipts to a new file, one on each line
     #[arg(long, value_name = "FILE")]
     receipt_out: Option<PathBuf>,
@@ -61,23 +67,19 @@ pub struct RecordArgs {
 
 pub async fn run(context: &Context, mut args: RecordArgs) -> Result<(), CliError> {
     files::refuse_existing(args.receipt_out.as_deref())?;
-    let (receipt_out, file) = (args.receipt_out.take(), args.file.take());
+    let (receipt_out, file, skip) = (args.receipt_out.take(), args.file.take(), args.skip);
     let is_pipe = file.as_deref() == Some(Path::new("-"));
     let events = match &file {
         None => input::spawn(std::io::Cursor::new(event(args)?.to_json())),
         Some(_) if is_pipe => input::spawn(std::io::stdin()),
         Some(path) => input::spawn(File::open(path).map_err(cannot("read", path))?),
     };
-    // A pipe may stay open for longer than a request id is remembered, so each of its requests gets a new one.
-    let request_id = match context.request_id() {
-        given if given.is_empty() && !is_pipe => Client::request_id()?,
-        given => given,
-    };
-    let mut import = Import { request_id, receipt_out, ..Import::default() };
+    let mut import =
+        Import { request_id: context.request_id(), receipt_out, is_pipe, done: skip, skip, ..Import::default() };
     match import.run(context, events).await {
         Ok(()) => import.print(context, file.is_none()),
-        Err(error) if import.done == 0 => Err(error),
-        Err(error) => Err(CliError::Partial(import.progress(), Box::new(error))),
+        Err(error) if import.done == skip => Err(error),
+        Err(error) => Err(CliError::Partial(import.progress(&error), Box::new(error))),
     }
 }
 
@@ -98,17 +100,29 @@ struct Import {
     request_id: String,
     receipt_out: Option<PathBuf>,
     receipts: Option<File>,
-    /// The events that the ledger has confirmed.
+    is_pipe: bool,
+    /// Whether the user was told the current request id.
+    is_announced: bool,
+    skip: u64,
+    /// The events that were skipped, or that the ledger has confirmed.
     done: u64,
-    /// Those of them that it already had.
+    /// The events that the ledger already had.
     replayed: u64,
     last_seq: Option<u64>,
+    /// The first position that a new event can have.
+    next_seq: u64,
 }
 
 impl Import {
     async fn run(&mut self, context: &Context, mut events: mpsc::Receiver<input::Item>) -> Result<(), CliError> {
         let (client, mut pending, mut chunk_max) = (context.client()?, VecDeque::new(), CHUNK_EVENTS_MAX);
-        let mut request_id = String::new();
+        for _ in 0..self.skip {
+            if let Some(Err(cause)) = events.recv().await {
+                return Err(CliError::Failed(format!("cannot read the skipped events: {cause}")));
+            }
+        }
+        self.next_seq = client.cluster_info(context.deadline()).await?.size;
+        let (is_id_given, mut id_since) = (!self.request_id.is_empty(), None::<Instant>);
         loop {
             if pending.is_empty() {
                 let mut arrived = Vec::new();
@@ -116,12 +130,22 @@ impl Import {
                     return Ok(());
                 }
                 pending.extend(arrived);
-                request_id = if self.request_id.is_empty() { Client::request_id()? } else { self.request_id.clone() };
+                // Every event that was sent is confirmed here, so none depends on the old id.
+                if !is_id_given && id_since.is_none_or(|since| since.elapsed() > REQUEST_ID_AGE_MAX) {
+                    (self.request_id, self.is_announced, id_since) =
+                        (Client::request_id()?, false, Some(Instant::now()));
+                }
             }
             if let Some(Err(cause)) = pending.front() {
                 return Err(CliError::Failed(format!("cannot read event {}: {cause}", self.done + 1)));
             }
-            let request_id = request_id.clone();
+            if !self.is_pipe
+                && self.done >= self.skip + CHUNK_EVENTS_MAX as u64
+                && !std::mem::replace(&mut self.is_announced, true)
+            {
+                warn(&format!("if this is interrupted, run it again with {}", self.resumption()));
+            }
+            let request_id = self.request_id.clone();
             let request = v1::RecordEventsRequest { request_id, offset: self.done, ..chunk(&pending, chunk_max) };
             let count = request.events.len();
             match client.record_events(request, context.deadline()).await {
@@ -139,29 +163,36 @@ impl Import {
     }
 
     fn confirm(&mut self, results: &[v1::RecordedEvent]) -> Result<(), CliError> {
-        let (before, long) = (self.done, CHUNK_EVENTS_MAX as u64);
         self.done += results.len() as u64;
-        self.replayed += results.iter().filter(|result| result.replayed).count() as u64;
-        self.last_seq = results.last().map(|result| result.seq);
-        if before <= long && self.done > long && !self.request_id.is_empty() {
-            warn(&format!("if this is interrupted, run it again with --request-id {}", self.request_id));
+        // The response to this run's own retry also says `replayed`, so the position decides.
+        for result in results {
+            self.replayed += u64::from(result.replayed && result.seq < self.next_seq);
+            self.next_seq = self.next_seq.max(result.seq + 1);
         }
+        self.last_seq = results.last().map(|result| result.seq);
         let Some(path) = &self.receipt_out else { return Ok(()) };
         let file = self.receipts.take().map_or_else(|| File::create_new(path), Ok).map_err(cannot("create", path))?;
         let lines: Vec<&[u8]> = results.iter().flat_map(|result| [result.receipt.as_ref(), b"\n"]).collect();
         self.receipts.insert(file).write_all(&lines.concat()).map_err(cannot("write", path))
     }
 
-    fn progress(&self) -> String {
-        let retry = match self.request_id.as_str() {
-            "" => String::new(),
-            id => format!("; to record the rest, run it again with --request-id {id}"),
-        };
-        format!("stopped after recording {}{retry}", counted(self.done, "event"))
+    fn resumption(&self) -> String {
+        let receipts = if self.receipt_out.is_some() { " and another --receipt-out" } else { "" };
+        format!("--skip {} --request-id {}{receipts}", self.done, self.request_id)
+    }
+
+    fn progress(&self, error: &CliError) -> String {
+        let is_too_old =
+            matches!(error, CliError::Client(ClientError::Refused { code, .. }) if code == "REQUEST_ID_TOO_OLD");
+        let flags = if is_too_old { format!("--skip {} and no --request-id", self.done) } else { self.resumption() };
+        format!(
+            "Before that, {} had been recorded. To record the rest, run it again with {flags}",
+            counted(self.done, "event")
+        )
     }
 
     fn print(&self, context: &Context, is_single: bool) -> Result<(), CliError> {
-        let (recorded, seq) = (self.done - self.replayed, self.last_seq.map(|seq| seq.to_string()));
+        let (recorded, seq) = (self.done - self.skip - self.replayed, self.last_seq.map(|seq| seq.to_string()));
         let value = json!({"recorded": recorded, "replayed": self.replayed, "last_seq": seq});
         context.out().emit(&value, || match (seq, self.replayed) {
             (Some(seq), 0) if is_single => format!("event recorded (entry {seq})"),
