@@ -15,15 +15,16 @@ root=$PWD
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-rm -f "$folder"/assent*ledger*
+rm -f "$folder"/assent*ledger* "$folder/assent-verify.html"
 for package in python programs; do
     "${PYTHON:-python3}" -m pip wheel --quiet --no-deps --wheel-dir "$folder" "./sdk/$package"
 done
 # In a copy: npm installs and compiles beside the sources.
 git ls-files -z sdk/typescript | tar --null --files-from=- -c | tar -C "$work" -x
 (cd "$work/sdk/typescript" && npm ci --no-audit --no-fund --loglevel=error && npm pack --silent --pack-destination "$folder")
-verifier/browser/build.sh "$folder"
-(cd "$folder" && du -h --apparent-size assent*ledger* assent-verify.html)
+# Status 77: this machine lacks the toolchain, and the script has printed how to install it.
+verifier/browser/build.sh "$folder" || { [[ $? -eq 77 ]] || exit 1; echo "warning: assent-verify.html was not built" >&2; }
+(cd "$folder" && shopt -s nullglob && du -h --apparent-size assent*ledger* assent-verify*.html)
 [[ ${3:-} == --try ]] || exit 0
 
 # --- As a user does: an empty folder, a home of its own, nothing of this checkout -----------------------------------------------------
