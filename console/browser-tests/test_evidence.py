@@ -122,6 +122,8 @@ def test_a_report_is_downloaded_and_verifies(visit: Visit, dunmore: Tenant) -> N
     with page.expect_download() as started:
         page.get_by_role("button", name="Download report").click()
     assert started.value.suggested_filename == "report-dunmore.tar.gz"
+    expect(page.get_by_role("dialog").get_by_role("status")).to_contain_text("The report is interim")
+    expect(page.get_by_role("dialog")).to_contain_text("shows which calls match them")
     command = [PROGRAMS / "assent-verify", started.value.path(), "--root-key", root_key(dunmore.ledger)]
     verified = subprocess.run(command, capture_output=True, text=True)
     assert verified.stdout.startswith("VALID: the report") and "1 of 1 VIOLATED" in verified.stdout, verified

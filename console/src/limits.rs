@@ -81,8 +81,12 @@ pub const NODE_TIMEOUT: Duration = Duration::from_secs(2);
 pub const EXAMINE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Most bundles whose budgets are cached.
 pub const BUNDLES_CACHED_MAX: usize = 256;
-/// Most evidence exports and reports at a time; each is built in memory.
+/// Most evidence exports and reports at a time, and one per tenant; each is built in memory.
 pub const EXPORTS_MAX: usize = 2;
+/// Longest time to build an export or a report.
+pub const EXPORT_TIMEOUT: Duration = Duration::from_secs(300);
+/// Length at which an export's warnings are truncated, because proxies limit a response's headers.
+pub const EXPORT_WARNINGS_BYTES_MAX: usize = 2000;
 /// Most bytes of a report, before compression.
 pub const REPORT_BYTES_MAX: usize = 128 << 20;
 

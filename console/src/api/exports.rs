@@ -1,48 +1,56 @@
 //! Downloads that `assent-verify` checks: a report, and the steps that it shares with a run's evidence.
 
+use std::collections::BTreeMap;
 use std::io;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
 
+use assent_evidence::Completeness;
 use assent_evidence::report::{calendar_period, parse_assertions};
 use assent_export::{ExportError, Files, ReportRequest, ReportSink, Source};
 use assent_ledger::hash::Hash;
 use assent_ledger::keys::SecretKey;
 use axum::Router;
+use axum::http::StatusCode;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use axum::routing::post;
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use serde::Deserialize;
-use tokio::sync::{Semaphore, SemaphorePermit};
+use tokio::sync::{Mutex, OwnedMutexGuard, Semaphore, SemaphorePermit};
 use zeroize::Zeroizing;
 
 use super::error::ApiError;
 use super::extract::{Json, Query, TenantQuery};
 use crate::app::App;
-use crate::limits::{EXPORTS_MAX, LEDGER_TIMEOUT, REPORT_BYTES_MAX};
+use crate::limits::{EXPORT_TIMEOUT, EXPORT_WARNINGS_BYTES_MAX, EXPORTS_MAX, LEDGER_TIMEOUT, REPORT_BYTES_MAX};
 use crate::session::{Person, Role};
 
 pub const PROGRAM: &str = concat!("assent-console ", env!("CARGO_PKG_VERSION"));
 /// Characters of an id in the name of a download.
 const FILE_NAME_CHARS: usize = 48;
+const ESCAPED: &AsciiSet = &CONTROLS.add(b'%');
 static EXPORTS: Semaphore = Semaphore::const_new(EXPORTS_MAX);
+/// A lock for each tenant that has an export in progress.
+static TENANTS: Mutex<BTreeMap<String, Weak<Mutex<()>>>> = Mutex::const_new(BTreeMap::new());
 
 pub fn routes() -> Router<App> {
     Router::new().route("/api/reports", post(report))
 }
 
-/// An export in progress, which reads the ledger with the person's credential.
+/// The settings of an export, which reads the ledger with the person's credential.
 pub struct Export {
     pub source: Source,
     /// A single-use key. Its signature only binds the files together; verification rests on the ledger's root key.
     pub key: SecretKey,
     pub reason: String,
-    _slot: SemaphorePermit<'static>,
 }
 
 impl Export {
-    /// Checks the person's role, and waits until fewer than [`EXPORTS_MAX`] exports are in progress.
-    pub async fn begin(person: &Person) -> Result<Export, ApiError> {
+    /// Checks the person's role.
+    pub fn new(person: &Person) -> Result<Export, ApiError> {
         person.require(&[Role::TenantAdmin, Role::Auditor])?;
         let mut seed = Zeroizing::new([0; 32]);
         getrandom::fill(&mut *seed).map_err(|error| ApiError::internal(error.to_string()))?;
@@ -51,7 +59,6 @@ impl Export {
             source: Source { client: client.clone(), payload_reader: client.clone(), timeout: LEDGER_TIMEOUT },
             key: SecretKey::from_seed(&seed),
             reason: format!("Exported from the console by {}", person.subject.as_ref().unwrap_or(&person.name)),
-            _slot: EXPORTS.acquire().await.map_err(|error| ApiError::internal(error.to_string()))?,
         })
     }
 }
@@ -72,7 +79,7 @@ async fn report(
     Json(form): Json<ReportForm>,
 ) -> Result<Response, ApiError> {
     let tenant = person.tenant_for(query.tenant.as_deref())?;
-    let export = Export::begin(&person).await?;
+    let export = Export::new(&person)?;
     let period = form.period.trim();
     let (since, until) = calendar_period(period).unzip();
     if since.is_none() && !period.is_empty() {
@@ -86,10 +93,20 @@ async fn report(
     let assertions = assertions.map_err(|error| ApiError::bad_request(format!("assertions: {error}")))?;
     let name = format!("report-{}-{}", file_name(&tenant), file_name(period)).trim_end_matches('-').to_owned();
     let (reason, program) = (export.reason.clone(), PROGRAM.to_owned());
-    let request = ReportRequest { tenant, since, until, assertions: assertions.unwrap_or_default(), reason, program };
-    let mut sink = InMemory { files: Files::new(), bytes_left: REPORT_BYTES_MAX };
-    assent_export::report(&export.source, request, &export.key, &mut sink).await.map_err(export_error)?;
-    download(name, sink.files).await
+    let assertions = assertions.unwrap_or_default();
+    let request = ReportRequest { tenant: tenant.clone(), since, until, assertions, reason, program };
+    let build = async {
+        let mut sink = InMemory { files: Files::new(), bytes_left: REPORT_BYTES_MAX };
+        let mut built = assent_export::report(&export.source, request, &export.key, &mut sink).await?;
+        let extent = match built.report.completeness {
+            Completeness::Complete => None,
+            Completeness::Through { seq, time } => Some(format!("it stops at entry {seq} ({})", time.to_minute())),
+            Completeness::Unproven => Some("no part of the period is proven".to_owned()),
+        };
+        built.warnings.splice(..0, extent.map(|extent| format!("the report is interim: {extent}")));
+        Ok((sink.files, built.warnings))
+    };
+    download(&person, &tenant, name, build).await
 }
 
 /// A report's files, up to a limit.
@@ -106,7 +123,7 @@ impl ReportSink for InMemory {
         Ok(())
     }
 
-    /// The download has no payloads, so that it is no more confidential than the entries.
+    /// The download has no payloads. It still reveals something about them: it has the assertions, and lists the calls that match each.
     fn payload(&mut self, _: &Hash, _: &[u8; 32], _: &[u8]) -> io::Result<()> {
         Ok(())
     }
@@ -117,15 +134,56 @@ pub fn file_name(id: &str) -> String {
     id.chars().take(FILE_NAME_CHARS).map(|c| if c.is_ascii_alphanumeric() { c } else { '-' }).collect()
 }
 
-/// The files as `NAME.tar.gz`, in a directory of that name.
-pub async fn download(name: String, files: Files) -> Result<Response, ApiError> {
-    let disposition = format!("attachment; filename=\"{name}.tar.gz\"");
-    let archive = tokio::task::spawn_blocking(move || pack(&name, &files)).await.unwrap_or_else(|e| Err(e.into()));
-    let archive = archive.map_err(|error| ApiError::internal(format!("cannot pack the files: {error}")))?;
-    Ok(([(CONTENT_TYPE, "application/gzip"), (CONTENT_DISPOSITION, &disposition)], archive).into_response())
+/// Waits for one of the [`EXPORTS_MAX`] slots. A tenant's other exports queue for its lock, so they do not delay another tenant.
+async fn slot(tenant: &str, wait: Duration) -> Result<(OwnedMutexGuard<()>, SemaphorePermit<'static>), ApiError> {
+    let mut tenants = TENANTS.lock().await;
+    tenants.retain(|_, lock| lock.strong_count() > 0);
+    let lock = tenants.get(tenant).and_then(Weak::upgrade).unwrap_or_default();
+    tenants.insert(tenant.to_owned(), Arc::downgrade(&lock));
+    drop(tenants);
+    let slot = tokio::time::timeout(wait, async { Some((lock.lock_owned().await, EXPORTS.acquire().await.ok()?)) });
+    let message = "other exports or reports are running; try again in a minute";
+    slot.await.ok().flatten().ok_or_else(|| ApiError::new(StatusCode::TOO_MANY_REQUESTS, "busy", message))
 }
 
-pub fn export_error(error: ExportError) -> ApiError {
+/// Runs `build` in a slot until it finishes, times out, or the person's session ends. It returns files and warnings.
+///
+/// The response is `NAME.tar.gz`, with the files in a directory of that name.
+pub async fn download(
+    person: &Person,
+    tenant: &str,
+    name: String,
+    build: impl Future<Output = Result<(Files, Vec<String>), ExportError>>,
+) -> Result<Response, ApiError> {
+    let slot = slot(tenant, LEDGER_TIMEOUT).await?;
+    let built = tokio::select! {
+        built = tokio::time::timeout(EXPORT_TIMEOUT, build) => built,
+        () = person.ended() => return Err(ApiError::signed_out()),
+    };
+    let too_long = |_| ApiError::unavailable("this took too long; use `assent report` or `assent evidence`");
+    let (files, warnings) = built.map_err(too_long)?.map_err(export_error)?;
+    let disposition = format!("attachment; filename=\"{name}.tar.gz\"");
+    // Packing keeps the slot even if the browser leaves.
+    let archive = tokio::task::spawn_blocking(move || (pack(&name, &files), slot).0);
+    let archive = archive.await.unwrap_or_else(|error| Err(error.into()));
+    let archive = archive.map_err(|error| ApiError::internal(format!("cannot pack the files: {error}")))?;
+    let headers = [(CONTENT_TYPE, "application/gzip"), (CONTENT_DISPOSITION, &disposition)];
+    Ok((headers, [("x-assent-warnings", warnings_header(&warnings))], archive).into_response())
+}
+
+/// Percent-encoded, with one warning per line.
+fn warnings_header(warnings: &[String]) -> String {
+    let mut header = String::new();
+    for character in warnings.join("\n").chars() {
+        if header.len() >= EXPORT_WARNINGS_BYTES_MAX {
+            return header + "...%0Athe command line prints the remaining warnings";
+        }
+        header.extend(utf8_percent_encode(&character.to_string(), ESCAPED));
+    }
+    header
+}
+
+fn export_error(error: ExportError) -> ApiError {
     match error {
         ExportError::Client(error) => error.into(),
         ExportError::Request(message) => ApiError::bad_request(message),
@@ -154,5 +212,24 @@ mod tests {
         let mut sink = InMemory { files: Files::new(), bytes_left: 5 };
         sink.file("a", b"123").unwrap();
         assert!(sink.file("b", b"456").unwrap_err().to_string().contains("shorter period"));
+    }
+
+    #[tokio::test]
+    async fn a_tenant_gets_one_slot_and_the_wait_is_bounded() {
+        let wait = Duration::from_millis(50);
+        let first = slot("a", wait).await.unwrap();
+        let (same, other) = tokio::join!(slot("a", wait), slot("b", wait));
+        assert_eq!(same.unwrap_err().code, "busy");
+        assert!(other.is_ok());
+        assert_eq!(slot("c", wait).await.unwrap_err().code, "busy");
+        drop(first);
+        assert!(slot("a", wait).await.is_ok());
+    }
+
+    #[test]
+    fn warnings_fit_in_a_header() {
+        assert_eq!(warnings_header(&["5% é".to_owned(), "b".to_owned()]), "5%25 %C3%A9%0Ab");
+        let long = warnings_header(&["é".repeat(5000)]);
+        assert!(long.len() < EXPORT_WARNINGS_BYTES_MAX + 100 && long.ends_with("remaining warnings"));
     }
 }

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::error::ApiError;
-use super::exports::{Export, PROGRAM, download, export_error, file_name};
+use super::exports::{Export, PROGRAM, download, file_name};
 use super::extract::{ApiResult, Json, Path, Query, TenantQuery};
 use super::policy::history::Histories;
 use super::{budgets, kill_switches, lookup};
@@ -137,15 +137,18 @@ async fn evidence(
     Query(query): Query<TenantQuery>,
 ) -> Result<Response, ApiError> {
     let tenant = person.tenant_for(query.tenant.as_deref())?;
-    let export = Export::begin(&person).await?;
+    let export = Export::new(&person)?;
     let name = format!("evidence-{}", file_name(&id));
     let request = EvidenceRequest {
-        selector: Selector { tenant, subject: Subject::Run(id), since: None, until: None },
+        selector: Selector { tenant: tenant.clone(), subject: Subject::Run(id), since: None, until: None },
         unredacted: false,
         with_policy: false,
         reason: export.reason.clone(),
         program: PROGRAM.to_owned(),
     };
-    let built = assent_export::evidence(&export.source, request, &export.key).await;
-    download(name, built.map_err(export_error)?.files).await
+    let build = async {
+        let built = assent_export::evidence(&export.source, request, &export.key).await?;
+        Ok((built.files, built.warnings))
+    };
+    download(&person, &tenant, name, build).await
 }

@@ -71,6 +71,7 @@ async fn a_report_covers_the_requested_period_and_has_no_payloads() {
         download.headers()["content-disposition"],
         format!("attachment; filename=\"report-acme-{year}.tar.gz\"")
     );
+    assert!(download.headers()["x-assent-warnings"].to_str().unwrap().starts_with("the report is interim: "));
     let mut tar = Vec::new();
     GzDecoder::new(&download.bytes().await.unwrap()[..]).read_to_end(&mut tar).unwrap();
     let tar = String::from_utf8_lossy(&tar);

@@ -31,6 +31,14 @@ export function ErrorNotice({ error }) {
   return error && html`<${Notice} tone="danger"><${Text} value=${sentence(error.message)} block /><//>`;
 }
 
+/** @param {{ saved: { name: string, warnings: string[] } | null }} props the result of `download` */
+export function DownloadWarnings({ saved }) {
+  if (!saved?.warnings.length) return null;
+  return html`<${Notice} tone="warn" title=${`Saved ${saved.name} with warnings`}>
+    ${saved.warnings.map(warning => html`<${Text} value=${sentence(warning)} block />`)}
+  <//>`;
+}
+
 /** @param {{ icon?: string, title: Children, actions?: Children, children?: Children }} props */
 export function Empty({ icon = "inbox", title, actions, children }) {
   return html`<div class="empty">

@@ -100,7 +100,7 @@ export async function post(path, body, query) {
  * @param {string} path
  * @param {Query} [query]
  * @param {unknown} [body] makes the request a POST
- * @returns {Promise<string>} the file's name
+ * @returns {Promise<{ name: string, warnings: string[] }>} the file's name, and what the file lacks
  */
 export async function download(path, query, body) {
   const response = await send(body ? "POST" : "GET", apiUrl(path, query), body);
@@ -109,7 +109,8 @@ export async function download(path, query, body) {
   link.href = URL.createObjectURL(await response.blob());
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
-  return link.download;
+  const warnings = decodeURIComponent(response.headers.get("X-Assent-Warnings") ?? "");
+  return { name: link.download, warnings: warnings.split("\n").filter(Boolean) };
 }
 
 /** Reads the session again. It resolves, too, if nobody is signed in. */

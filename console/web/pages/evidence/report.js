@@ -2,7 +2,7 @@
 
 import { Button, Field } from "../../components/controls.js";
 import { Dialog } from "../../components/dialog.js";
-import { ErrorNotice } from "../../components/states.js";
+import { DownloadWarnings, ErrorNotice } from "../../components/states.js";
 import { toast } from "../../components/toast.js";
 import { download } from "../../lib/api.js";
 import { useAction } from "../../lib/data.js";
@@ -21,18 +21,27 @@ export function ReportAction() {
 function ReportDialog({ onClose }) {
   const period = useRef(/** @type {HTMLInputElement | null} */ (null));
   const assertions = useRef(/** @type {HTMLTextAreaElement | null} */ (null));
+  const [saved, setSaved] = useState(/** @type {Awaited<ReturnType<typeof download>> | null} */ (null));
   const action = useAction(async () => {
     const body = { period: period.current?.value, assertions: assertions.current?.value };
-    toast(`Saved ${await download("/api/reports", {}, body)}`);
+    setSaved(null);
+    const file = await download("/api/reports", {}, body);
+    if (file.warnings.length > 0) return setSaved(file);
+    toast(`Saved ${file.name}`);
     onClose();
   });
-  const footer = html`<${Button} onClick=${onClose}>Cancel<//
+  const footer = html`<${Button} onClick=${onClose}>${saved ? "Close" : "Cancel"}<//
     ><${Button} kind="primary" type="submit" busy=${action.busy}>Download report<//>`;
   return html`<${Dialog} title="Create a report" footer=${footer} onClose=${onClose} onSubmit=${action.run}>
     <${ErrorNotice} error=${action.error} />
+    <${DownloadWarnings} saved=${saved} />
     <p>
       A report summarizes the tenant's calls, approvals and policy changes. It contains the entries but no payloads, and
       anyone can verify it offline with <code>assent-verify</code>.
+    </p>
+    <p>
+      The report also contains your assertions and shows which calls match them, so a <code>where</code> condition
+      reveals information about the calls' arguments to every reader.
     </p>
     <${Field}
       label="Period"

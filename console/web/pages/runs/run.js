@@ -8,7 +8,7 @@ import { Button } from "../../components/controls.js";
 import { IndexState } from "../../components/index-state.js";
 import { EngageDialog } from "../../components/kill-switch.js";
 import { Card, Facts, Page, Stat } from "../../components/layout.js";
-import { ErrorNotice, Failure, Loaded, Notice } from "../../components/states.js";
+import { DownloadWarnings, ErrorNotice, Failure, Loaded, Notice } from "../../components/states.js";
 import { Text } from "../../components/text.js";
 import { Time } from "../../components/time.js";
 import { Timeline, modeCause, quantity } from "../../components/timeline.js";
@@ -191,7 +191,13 @@ export function Run({ id, session }) {
     timeline.loading ? "" : JSON.stringify(request),
   );
   const [dialog, setDialog] = useState(/** @type {"release" | "lift" | "kill" | null} */ (null));
-  const exporting = useAction(async () => toast(`Saved ${await download(`${path}/evidence`)}`));
+  const [saved, setSaved] = useState(/** @type {Awaited<ReturnType<typeof download>> | null} */ (null));
+  const exporting = useAction(async () => {
+    setSaved(null);
+    const file = await download(`${path}/evidence`);
+    setSaved(file);
+    toast(`Saved ${file.name}`);
+  });
 
   const state = current.data;
   const back = { href: href("/runs"), label: "Runs" };
@@ -226,6 +232,7 @@ export function Run({ id, session }) {
   >
     <${IndexState} />
     <${ErrorNotice} error=${exporting.error} />
+    <${DownloadWarnings} saved=${saved} />
     <${ModeNotice}
       mode=${mode}
       history=${history}
