@@ -83,6 +83,7 @@ fn failed(path: &Path, reason: impl fmt::Display) -> io::Error {
 
 impl SavedState {
     /// `None` if the file does not exist yet.
+    #[cfg_attr(target_family = "wasm", expect(clippy::disallowed_methods, reason = "the page has no --state"))]
     pub fn read(path: &Path, archive: &Path, root_key: &PublicKey) -> io::Result<Option<SavedState>> {
         let parent = path.parent().filter(|parent| *parent != Path::new("")).unwrap_or(Path::new("."));
         let directory = parent.canonicalize().map_err(|error| failed(path, error))?;

@@ -28,6 +28,7 @@ pub struct Meter {
     is_visible: bool,
 }
 
+#[cfg_attr(target_family = "wasm", expect(clippy::disallowed_methods, reason = "the page shows no progress"))]
 impl Meter {
     pub fn new(total: u64) -> Meter {
         Meter { total, drawn: SHOWS_PROGRESS.load(Ordering::Relaxed).then(Instant::now), is_visible: false }

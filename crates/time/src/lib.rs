@@ -43,6 +43,7 @@ pub enum ParseError {
 }
 
 /// The system clock's time.
+#[cfg_attr(target_family = "wasm", expect(clippy::disallowed_methods, reason = "the page does not call it"))]
 pub fn now() -> Time {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     Time(u64::try_from(since.as_micros()).unwrap_or(u64::MAX))
