@@ -88,6 +88,7 @@ def test_archives_and_mixed_directories(verifiers: Verifiers) -> None:
 
 CURVE = "ec -pkeyopt ec_paramgen_curve:"
 PSS = "-sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:digest"
+RSA_OID, ML_DSA_OID = bytes.fromhex("06092a864886f70d010101"), bytes.fromhex("0609608648016503040312")
 HASHES = ("sha256", "sha384", "sha512")
 # The issuer's key and its signing options, then the signer's key and its digest.
 ALGORITHMS = [
@@ -125,16 +126,23 @@ def test_timestamps(verifiers: Verifiers, issuer: str, options: str, signer: str
     openssl(f"ts -query -sha256 -digest {hashlib.sha256(text).hexdigest()} -cert -no_nonce -out query")
     stamp = openssl(f"ts -reply -config tsa.cnf -queryfile query -signer tsa.pem -inkey tsa.key -{digest}")
 
-    def accepts(stamp: bytes, authority: bytes) -> bool:
+    def with_stamp(stamp: bytes) -> File:
         name = f"{CHECKPOINT.split('/')[0]}/witness/{int(text.split()[1]):020}-{hashlib.sha256(stamp).hexdigest()}.tsr"
-        files = {**ARCHIVE, name: stamp}
-        return (
-            verifiers.agree(pack(files), root_key=REPORT.root_key, time_authority=[("root.pem", authority)]).code == 0
-        )
+        return pack({**ARCHIVE, name: stamp})
+
+    def accepts(stamp: bytes, authority: bytes) -> bool:
+        trust = {"root_key": REPORT.root_key, "time_authority": [("root.pem", authority)]}
+        return verifiers.agree(with_stamp(stamp), **trust).code == 0
 
     assert accepts(stamp, root) == (signer != "rsa:1024")
     assert not accepts(stamp, impostor)
     assert not accepts(stamp[:-1] + bytes([stamp[-1] ^ 1]), root)
+    if signer.startswith("rsa"):
+        # Few versions of OpenSSL create ML-DSA keys, so the signer's key is only relabelled.
+        archive = with_stamp(stamp.replace(RSA_OID, ML_DSA_OID))
+        result = verifiers.in_page(archive, root_key=REPORT.root_key, time_authority=[("root.pem", root)])
+        assert result.code == 2 and "ML-DSA" in result.text
+        verifiers.agree(archive, root_key=REPORT.root_key)
 
 
 def zeros(sizes: list[int]) -> File:

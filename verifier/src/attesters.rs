@@ -155,7 +155,12 @@ impl Attesters {
     fn stamped(&self, bytes: &[u8]) -> Result<Option<Attestation>, Defect> {
         let (stamp, mut by, mut unsupported) = (Timestamp::parse(bytes)?, Vec::new(), None);
         for (name, authority) in &self.authorities {
-            match stamp.verify(authority) {
+            let verified = stamp.verify(authority);
+            #[cfg(target_family = "wasm")]
+            if verified.is_err() && stamp.involves_ml_dsa(authority) {
+                crate::browser::SKIPPED_ML_DSA.set(true);
+            }
+            match verified {
                 Ok(()) => by.push((name.clone(), stamp.time)),
                 Err(TimestampError::Untrusted(_)) => {}
                 Err(error @ TimestampError::Unsupported(_)) => unsupported = Some(error),

@@ -10,6 +10,19 @@ use rustls_pki_types::alg_id::{
 use rustls_pki_types::{AlgorithmIdentifier, InvalidSignature, SignatureVerificationAlgorithm};
 use sha2::{Digest as _, Sha256, Sha384, Sha512};
 
+use crate::{Authority, Timestamp};
+
+/// The start of the encoded OIDs of ML-DSA-44, ML-DSA-65 and ML-DSA-87, which end with 17, 18 and 19.
+const ML_DSA: [u8; 10] = [6, 9, 0x60, 0x86, 0x48, 1, 0x65, 3, 4, 3];
+
+impl Timestamp {
+    /// Whether a certificate names ML-DSA, so that a native build might accept a stamp that [`Timestamp::verify`] rejects here.
+    pub fn involves_ml_dsa(&self, authority: &Authority) -> bool {
+        let mut windows = self.certificates.iter().chain(&authority.0).flat_map(|der| der.windows(ML_DSA.len() + 1));
+        windows.any(|oid| matches!(oid.strip_prefix(&ML_DSA), Some([17..=19])))
+    }
+}
+
 /// Returns `Some` if the signature is valid.
 type Verify = fn(key: &[u8], message: &[u8], signature: &[u8]) -> Option<()>;
 
