@@ -13,6 +13,7 @@ import pytest
 from playwright.sync_api import Page, sync_playwright
 
 PAGE = Path(os.environ["ASSENT_VERIFY_PAGE"]).as_uri()
+CHROMIUM = os.environ.get("ASSENT_CHROMIUM") or shutil.which("chromium-headless-shell") or shutil.which("chromium")
 EXIT_USAGE = 2
 
 File = tuple[str, bytes]
@@ -80,9 +81,8 @@ class Verifiers:
 @pytest.fixture(scope="session")
 def tab() -> Iterator[tuple[Page, list[str]]]:
     """The page from its file, and a list of its network requests, policy violations and uncaught errors."""
-    chromium = os.environ.get("ASSENT_CHROMIUM") or shutil.which("chromium-headless-shell") or shutil.which("chromium")
     with sync_playwright() as playwright:
-        context, faults = playwright.chromium.launch(executable_path=chromium).new_context(offline=True), []
+        context, faults = playwright.chromium.launch(executable_path=CHROMIUM).new_context(offline=True), []
         context.on("request", lambda it: it.url == PAGE or it.url.startswith("blob:") or faults.append(it.url))
         page = context.new_page()
         page.on("console", lambda message: message.type == "error" and faults.append(message.text))

@@ -320,7 +320,12 @@ fn is_staged(path: &str) -> bool {
 pub fn read_capped(path: &Path, max: usize) -> io::Result<Option<Vec<u8>>> {
     let mut bytes = Vec::new();
     let limit = u64::try_from(max).unwrap_or(u64::MAX).saturating_add(1);
-    fs::File::open(path)?.take(limit).read_to_end(&mut bytes)?;
+    let read = fs::File::open(path)?.take(limit).read_to_end(&mut bytes);
+    // As any other failed allocation does. A caller could take the error for a missing or damaged file, and give a verdict.
+    if cfg!(target_family = "wasm") && read.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::OutOfMemory) {
+        std::process::abort();
+    }
+    read?;
     Ok((bytes.len() <= max).then_some(bytes))
 }
 

@@ -1,6 +1,7 @@
 // Turns the form into arguments of assent-verify, and shows its output. Text from the files is never parsed as HTML outside the frame.
 
 const EXIT_USAGE = 2;
+const TEXT_BYTES_MAX = 2 ** 20;
 const ADVICE = {
   valid: "",
   limited: "Read the details before you rely on the contents.",
@@ -57,7 +58,7 @@ function row(line) {
   return item;
 }
 
-function show({ code, text, page }) {
+function show({ code, text, page }, name) {
   clear();
   const [headline, ...details] = (code === EXIT_USAGE ? `NO VERDICT: ${text}` : text).trimEnd().split("\n");
   const [verdict, ...reason] = headline.split(": ");
@@ -66,6 +67,7 @@ function show({ code, text, page }) {
   box.classList.add(tone);
   box.dataset.exitCode = code;
   box.querySelector("h2").textContent = verdict;
+  box.querySelector(".file").textContent = name ? `File: ${name}` : "";
   box.querySelector(".reason").textContent = reason.join(": ");
   box.querySelector(".advice").textContent = ADVICE[tone];
   status.append(box);
@@ -91,11 +93,12 @@ form.addEventListener("submit", async event => {
   event.preventDefault();
   clear();
   status.textContent = "Verifying…";
+  const { name } = path.files[0];
   const fail = () =>
-    show({ code: EXIT_USAGE, text: "this browser cannot run the verifier; use assent-verify instead" });
+    show({ code: EXIT_USAGE, text: "this browser cannot run the verifier; use assent-verify instead" }, name);
   try {
     const own = (worker = new Worker(workerUrl));
-    own.onmessage = ({ data }) => own === worker && show(data);
+    own.onmessage = ({ data }) => own === worker && show(data, name);
     own.onerror = fail;
     module ??= WebAssembly.compile(Uint8Array.from(atob(byId("module").textContent), byte => byte.charCodeAt(0)));
     own.postMessage({ ...command(), module: await module });
@@ -106,16 +109,32 @@ form.addEventListener("submit", async event => {
 form.addEventListener("input", clear);
 form.addEventListener("reset", clear);
 
-// A file that is dropped anywhere but on another file field is the one to verify.
-for (const type of ["dragover", "drop"]) {
-  document.addEventListener(type, event => {
-    if (event.target.type === "file" || !event.dataTransfer.types.includes("Files")) return;
-    event.preventDefault();
-    if (type !== "drop") return;
-    const { files } = event.dataTransfer;
-    if (files.length !== 1) return show({ code: EXIT_USAGE, text: "drop one file at a time" });
+/** Puts dropped files into a field; a text field gets the file's content. */
+async function fill(field, files) {
+  const refuse = text => show({ code: EXIT_USAGE, text });
+  clear();
+  if (files.length !== 1 && !field.multiple) return refuse("drop one file at a time");
+  if (field.files) {
+    field.files = files;
+  } else {
+    const text = files[0].size <= TEXT_BYTES_MAX && (await files[0].text().catch(() => false));
+    if (text === false) return refuse("drop a text file of at most 1 MiB on this field");
+    field.value = text;
     clear();
-    path.files = files;
-    byId("root-key").focus();
+  }
+  if (field === path) byId("root-key").focus();
+}
+
+// A file that is dropped on a field or its label belongs to that field. Anywhere else, it is the one to verify.
+for (const type of ["dragenter", "dragover", "drop"]) {
+  document.addEventListener(type, event => {
+    const { target, dataTransfer } = event;
+    if (!dataTransfer.types.includes("Files")) return;
+    event.preventDefault();
+    document.body.classList.toggle("dragging", type !== "drop");
+    const field = target.closest("label")?.control ?? target.closest("input, textarea") ?? path;
+    if (type === "drop") fill(field, dataTransfer.files);
   });
 }
+// Pointer events resume when a drag is cancelled.
+document.addEventListener("pointerover", () => document.body.classList.remove("dragging"));

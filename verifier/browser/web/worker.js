@@ -1,7 +1,12 @@
 // Runs one verification in a new WebAssembly instance, off the page's thread. The module has no imports, so it can only compute.
 
+const INPUT_BYTES_MAX = 2 ** 30;
+
 onmessage = async ({ data: { module, files, words } }) => {
   try {
+    if ([...files.values()].reduce((sum, file) => sum + file.size, 0) > INPUT_BYTES_MAX) {
+      throw new Error("the files are larger than this page's 1 GiB; use assent-verify instead");
+    }
     const { exports } = await WebAssembly.instantiate(module);
     // Addresses above 2 GiB arrive as negative numbers.
     const view = (address, length) => new Uint8Array(exports.memory.buffer, address >>> 0, length >>> 0);
@@ -10,8 +15,9 @@ onmessage = async ({ data: { module, files, words } }) => {
     const output = index => new TextDecoder().decode(view(exports.assent_address(index), exports.assent_length(index)));
 
     for (const [name, file] of files) {
-      const content = await file.arrayBuffer().catch(() => {
-        throw new Error(`cannot read ${name}; if it is a directory, compress it to a zip file first`);
+      const content = await file.arrayBuffer().catch(error => {
+        if (error instanceof RangeError) throw error;
+        throw new Error(`cannot read ${name}; if it is a directory, compress it; if it is large, use assent-verify`);
       });
       pushText(name);
       push(new Uint8Array(content));

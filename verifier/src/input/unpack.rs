@@ -18,6 +18,8 @@ use crate::terminal::printable;
 /// A file may unpack to this many bytes, or to [`RATIO_MAX`] times its size if that is more.
 const BYTES_FREE: u64 = 256 << 20;
 const RATIO_MAX: u64 = 100;
+/// WebAssembly unpacks into memory, of which it has at most 4 GiB. `browser/web/worker.js` has the same limit for the given files.
+const IN_MEMORY_BYTES_MAX: u64 = 1 << 30;
 /// Each part of a name counts as this many bytes, so that empty files and deep directories are limited too.
 const NAME_COST: u64 = 1024;
 /// The bytes that a tar file may have between two files' contents. The library holds them in memory.
@@ -160,6 +162,9 @@ impl Output {
         if self.used > self.limit {
             let reason = format!("it unpacks to more than {} MiB; if you trust it, unpack it first", self.limit >> 20);
             return Err(io::Error::other(reason));
+        }
+        if cfg!(target_family = "wasm") && self.used > IN_MEMORY_BYTES_MAX {
+            return Err(io::Error::other("it unpacks to more than this page's 1 GiB; use assent-verify instead"));
         }
         Ok(())
     }

@@ -136,10 +136,7 @@ impl Seek for File {
 /// Appends.
 impl Write for File {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        with_content(self.node, |content| {
-            content.try_reserve(bytes.len())?;
-            content.write(bytes)
-        })
+        with_content(self.node, |content| content.write(bytes))
     }
 
     fn flush(&mut self) -> io::Result<()> {
