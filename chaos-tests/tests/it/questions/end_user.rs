@@ -37,18 +37,19 @@ async fn an_end_users_export_is_whole_and_has_no_other_persons_data() {
         desk.complete(&call, r#""OTHER-result""#).await;
     }
     desk.call("staff", "note", r#"{"text": "OTHER people and kim"}"#).await;
-    for (key, value) in [("customers/kim/address", "OWN-memory"), ("customers/kim-lee", "OTHER-memory")] {
+    for (key, value) in [("customers/kim/address", "KEY-memory"), ("customers/kim-lee", "OTHER-memory")] {
         desk.ok("agent", &format!("memory write notes {key} {AGENT} --run staff --value '\"{value}\"'")).await;
     }
 
     let export = desk.ok("auditor", "payload export --user kim").await;
-    let expected =
-        ["OWN-payee", "OWN-result", "OWN-note", "OWN-memory", "approver: ann", "| checked", "status: success"];
+    let expected = ["OWN-payee", "OWN-result", "OWN-note", "approver: ann", "| checked", "status: success"];
     for part in expected.into_iter().chain(["  | OWN-words\n  | Tool call \\u{1b}\n"]) {
         assert!(export.out.contains(part), "{part}\n{}", export.out);
     }
-    assert!(!export.out.contains("OTHER") && !export.out.contains("RUN-"), "{}", export.out);
-    assert!(export.err.contains("are left out (6)"), "{}", export.err);
+    assert!(["OTHER", "RUN-", "KEY-"].iter().all(|part| !export.out.contains(part)), "{}", export.out);
+    assert!(export.err.contains("are left out (7)"), "{}", export.err);
+    let with_keys = desk.ok("auditor", "payload export --user kim --with-key-matches").await.out;
+    assert!(with_keys.contains("KEY-memory") && !with_keys.contains("OTHER"), "{with_keys}");
     let with_runs = desk.json("admin", "payload export --user kim --with-runs").await.remove(0).to_string();
     assert!(with_runs.contains("RUN-reply") && !with_runs.contains("OTHER"), "{with_runs}");
     desk.refused("agent", "payload export --user kim", "").await;
@@ -63,4 +64,18 @@ async fn an_end_users_export_is_whole_and_has_no_other_persons_data() {
     desk.ok("admin", &format!("payload erase --tenant acme --seq {seq} --commitment {commitment}")).await;
     desk.refused("auditor", &format!("payload get {commitment}"), "may have been erased").await;
     assert!(desk.ok("auditor", "payload export --user kim").await.out.contains("result: erased or expired"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_run_is_shared_even_if_the_other_end_user_precedes_the_period() {
+    let desk = Desk::start("question-shared-run").await;
+    desk.call_for(("ben", "shared"), "note", r#"{"text": "earlier"}"#).await;
+    for (run, reply) in [("shared", "OTHER-reply"), ("own", "RUN-reply")] {
+        desk.call_for(("kim", run), "note", r#"{"text": "later"}"#).await;
+        desk.ok("agent", &format!("run step {run} {AGENT} --kind final-output --content '\"{reply}\"'")).await;
+    }
+    let all = desk.json("auditor", "payload export --user kim").await.remove(0);
+    let since = text(&all["entries"][0]["time"]);
+    let export = desk.ok("auditor", &format!("payload export --user kim --with-runs --since {since}")).await.out;
+    assert!(export.contains("RUN-reply") && !export.contains("OTHER"), "{export}");
 }

@@ -32,6 +32,25 @@ const FIELDS: [&str; 16] = [
 /// The characters that separate the parts of a memory key. Dots, dashes and spaces occur inside names.
 const SEPARATORS: [char; 2] = ['/', ':'];
 
+/// The optional parts of an end user's data. They can be about other people.
+#[derive(Debug, Clone, Copy, Default)]
+#[non_exhaustive]
+pub struct EndUserOptions {
+    /// The other entries of the runs that name no other end user.
+    pub with_runs: bool,
+    /// Memory whose key has the name as a part, and application events whose target is the name.
+    pub with_key_matches: bool,
+}
+
+/// The link between an entry and the end user.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Attribution {
+    /// The entry has exactly this end user.
+    Named,
+    /// The entry has no end user, and its key or target matches. An order or a host can have the same id as a person.
+    KeyMatch,
+}
+
 /// The content of a payload.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
@@ -89,8 +108,8 @@ impl<'a> Collector<'a> {
         Collector { end_user, hashed, runs: BTreeMap::new(), data: EndUserData::default() }
     }
 
-    /// Whether an entry has exactly this end user, or has none and is filed under the name.
-    pub fn is_named(&mut self, entry: &EntryView<'_>, contents: &[Option<Vec<u8>>]) -> bool {
+    /// Also records the end user of the entry's run.
+    pub fn attribute(&mut self, entry: &EntryView<'_>, contents: &[Option<Vec<u8>>]) -> Option<Attribution> {
         let payload = |role: &str| {
             entry.payloads().zip(contents).find(|(it, _)| it.role == role).map(|(_, bytes)| bytes.as_deref())
         };
@@ -99,18 +118,23 @@ impl<'a> Collector<'a> {
             if let Some(run) = &entry.run_id {
                 *self.runs.entry(run.to_string()).or_insert(true) &= is_named;
             }
-            return is_named;
+            return is_named.then_some(Attribution::Named);
         }
         if !matches!(entry.kind, kind::MEMORY_ACCESS | kind::APPLICATION_EVENT) {
-            return false;
+            return None;
         }
         let body: Value = serde_json::from_str(entry.body).unwrap_or_default();
         let text = |field: &str| body.get(field).and_then(Value::as_str);
         if entry.kind == kind::APPLICATION_EVENT {
-            return text("target") == Some(self.end_user);
+            return (text("target") == Some(self.end_user)).then_some(Attribution::KeyMatch);
         }
         let salted = payload("key").flatten().and_then(|key| str::from_utf8(key).ok());
-        salted.or(text("key")).is_some_and(|key| has_part(key, self.end_user) || has_part(key, &self.hashed))
+        let key = salted.or(text("key"))?;
+        (has_part(key, self.end_user) || has_part(key, &self.hashed)).then_some(Attribution::KeyMatch)
+    }
+
+    pub fn is_own_run(&self, run: &str) -> bool {
+        self.runs.get(run) == Some(&true)
     }
 
     pub fn own_runs(&self) -> Vec<String> {

@@ -13,7 +13,7 @@ mod reader;
 mod receipt;
 mod search;
 
-pub use end_user::{Content, EndUserData, Item};
+pub use end_user::{Content, EndUserData, EndUserOptions, Item};
 pub use error::ErasureError;
 pub use findings::{Finding, Findings, Reason};
 pub use receipt::{Contents, Planned, Receipt};

@@ -8,7 +8,7 @@ use assent_ledger::ids::Time;
 use assent_sdk::TenantReader;
 use serde::Deserialize;
 
-use super::end_user::{Collector, EndUserData};
+use super::end_user::{Attribution, Collector, EndUserData, EndUserOptions};
 use super::findings::{Finding, Findings, Reason};
 use super::limits::{EXAMPLES_MAX, FINDINGS_MAX};
 use super::{ErasureError, permanent, reader};
@@ -76,21 +76,22 @@ pub async fn search(
     Ok(search.finish())
 }
 
-/// Reads everything about one end user since a time. `with_runs` adds the other entries of the runs that name no other end user.
+/// Reads everything about one end user since a time. A call is included if it was decided at or after that time.
 ///
 /// It selects calls as [`search`] does. An erasure may also take what only mentions the person, but that can be another person's data, so
 /// here an entry matches only if it names exactly this end user.
 pub async fn end_user_data(
     tenant: &TenantReader,
     end_user: &str,
-    with_runs: bool,
+    options: EndUserOptions,
     since: Option<Time>,
 ) -> Result<EndUserData, ErasureError> {
     let (texts, period) = (TextSearch::new(&[end_user])?, tenant.during(since, None));
     let (mut search, mut collector) = (Search::new(&texts, Scope::Call, false, since), Collector::new(end_user));
     reader::for_each(&period, u64::MAX, |entry, contents| {
-        let is_named = collector.is_named(entry, contents);
-        match search.examine(entry, contents, Some(is_named))? {
+        let attribution = collector.attribute(entry, contents);
+        match search.examine(entry, contents, Some(attribution.is_some()))? {
+            _ if attribution == Some(Attribution::KeyMatch) && !options.with_key_matches => collector.leave_out(entry),
             Examined { is_selected: true, call, .. } => collector.include(entry, contents, call),
             Examined { has_text: true, .. } => collector.leave_out(entry),
             Examined { .. } => {}
@@ -98,9 +99,10 @@ pub async fn end_user_data(
         Ok(())
     })
     .await?;
-    for run in collector.own_runs().iter().map(|id| period.in_run(id)) {
-        reader::for_each(&run, search.findings.last_seq, |entry, contents| {
-            match (contents.is_empty(), with_runs) {
+    for id in collector.own_runs() {
+        let is_included = options.with_runs && names_no_other_user(tenant, &id, &mut collector).await?;
+        reader::for_each(&period.in_run(&id), search.findings.last_seq, |entry, contents| {
+            match (contents.is_empty(), is_included) {
                 (true, _) => {}
                 (false, true) => collector.include(entry, contents, None),
                 (false, false) => collector.leave_out(entry),
@@ -110,6 +112,23 @@ pub async fn end_user_data(
         .await?;
     }
     Ok(collector.finish(&search.finish()))
+}
+
+/// Examines the whole run, also before the period. An expired entry may have named any end user.
+async fn names_no_other_user(
+    tenant: &TenantReader,
+    id: &str,
+    collector: &mut Collector<'_>,
+) -> Result<bool, ErasureError> {
+    let run = tenant.in_run(id);
+    reader::for_each(&run, u64::MAX, |entry, contents| {
+        collector.attribute(entry, contents);
+        Ok(())
+    })
+    .await?;
+    let mut listing = run.entries().await?;
+    while listing.next().await?.is_some() {}
+    Ok(listing.first_expired().is_none() && collector.is_own_run(id))
 }
 
 /// The result for one entry.
@@ -365,11 +384,11 @@ mod tests {
             let entry = EntryView::parse(&leaf).unwrap();
             let contents: Vec<_> = payloads.iter().map(|(_, content)| Some(content.as_bytes().to_vec())).collect();
             search.examine(&entry, &contents, None).unwrap();
-            named.extend(collector.is_named(&entry, &contents).then_some(seq));
+            named.extend(collector.attribute(&entry, &contents).map(|attribution| (seq, attribution)));
         }
         let findings = search.finish();
         assert_eq!(findings.selected.keys().map(|(seq, _)| *seq).collect::<Vec<_>>(), [1, 1, 2, 3, 4, 4, 5]);
         assert_eq!(findings.permanent, [("body.actor".to_owned(), (1, 3)), ("body.target".to_owned(), (2, 2))].into());
-        assert_eq!(named, [1, 2]);
+        assert_eq!(named, [(1, Attribution::Named), (2, Attribution::KeyMatch)]);
     }
 }

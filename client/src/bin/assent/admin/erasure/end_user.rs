@@ -1,7 +1,7 @@
 //! `assent payload export`: everything about one end user, in readable form.
 
 use assent_calls::kind;
-use assent_export::erasure::{self, Content, EndUserData, Item};
+use assent_export::erasure::{self, Content, EndUserData, EndUserOptions, Item};
 use assent_ledger::ids::Time;
 use clap::Args;
 use serde_json::{Value, json};
@@ -23,12 +23,15 @@ pub struct ExportArgs {
     /// Tenant [default: the credential's]
     #[arg(long, default_value = "", hide_default_value = true)]
     tenant: String,
-    /// Only the entries at or after this time
+    /// Only calls decided at or after this time, and other entries recorded at or after it
     #[arg(long, value_name = "TIME", value_parser = clock::time)]
     since: Option<Time>,
     /// Also include the other content of the user's runs, unless a run names another end user
     #[arg(long)]
     with_runs: bool,
+    /// Also include memory whose key has the ID as a part, and events whose target is the ID; these can be about other people
+    #[arg(long)]
+    with_key_matches: bool,
     /// Also include the original of each redacted tool result
     #[arg(long)]
     unredacted: bool,
@@ -38,7 +41,9 @@ pub async fn run(context: &Context, args: ExportArgs) -> Result<(), CliError> {
     let client = context.reader(&args.tenant)?;
     let tenant = tenant_scope::resolve(context, &client, args.tenant).await?;
     let reader = client.reader(&tenant, context.deadline());
-    let mut data = erasure::end_user_data(&reader, &args.user, args.with_runs, args.since).await?;
+    let mut options = EndUserOptions::default();
+    (options.with_runs, options.with_key_matches) = (args.with_runs, args.with_key_matches);
+    let mut data = erasure::end_user_data(&reader, &args.user, options, args.since).await?;
     for Item { contents, .. } in data.items.values_mut().filter(|_| !args.unredacted) {
         let is_redacted = contents.iter().any(|content| content.role == "output_redacted");
         contents.retain(|content| !(is_redacted && content.role == "output"));
