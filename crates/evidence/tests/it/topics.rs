@@ -86,6 +86,46 @@ fn an_asserted_agent_does_not_excuse_a_memory_access() {
 }
 
 #[test]
+fn a_condition_cannot_judge_an_external_value() {
+    let mut chain = chain();
+    let body = fields(&[("op", "write"), ("effective", "allow")]).with("external", Value::Bool(true));
+    let write = chain.add("dare.memory.access", body, Some(r#"{"salary": 1}"#));
+    undecided(chain.close(), "never ran memory write where salary > 10", Cause::Incomparable, write);
+    violations(&chain, &[("never ran memory write", &[write])]);
+}
+
+#[test]
+fn an_admins_quarantine_is_not_a_memory_access() {
+    let mut chain = chain();
+    for op in ["quarantine", "restore"] {
+        chain.add("dare.memory.access", fields(&[("op", op), ("verdict", "allow"), ("effective", "allow")]), None);
+    }
+    violations(chain.close(), &[("never allowed except by agent bot", &[]), ("never ran memory access", &[])]);
+}
+
+#[test]
+fn a_similar_end_user_is_undecidable_and_stays_off_the_page() {
+    let mut chain = chain();
+    chain.user = Some("C-1001");
+    let similar = chain.pay(r#"{"amount": 900}"#);
+    chain.close();
+    undecided(&chain, "never allowed for end user c1001", Cause::Incomparable, similar);
+    let page = chain.report(&["never allowed for end user c1001"]).html;
+    assert!(page.contains("only by case or punctuation") && !page.contains("C-1001"), "{page}");
+    assert!(chain.check("never allowed for end user c-1002").to_text(1).contains("If the name is mistyped"));
+}
+
+#[test]
+fn a_similar_end_user_is_another_person_if_the_exact_one_occurs() {
+    let mut chain = chain();
+    for (user, arguments) in [("Kim", r#"{"amount": 900}"#), ("kim", r#"{"amount": 5}"#)] {
+        chain.user = Some(user);
+        chain.pay(arguments);
+    }
+    violations(chain.close(), &[("never allowed for end user kim where amount > 10", &[])]);
+}
+
+#[test]
 fn application_events_are_examined_and_counted_by_outcome() {
     let mut chain = chain();
     let by_ci = event(&mut chain, &[("type", "deploy"), ("actor", "ci"), ("outcome", "success")], Some(r#"{"n": 1}"#));

@@ -160,7 +160,7 @@ impl Checker {
 
     /// Examines a memory access or an application event of the period.
     pub fn recorded(&mut self, record: &Record, payloads: &[PayloadRef]) {
-        let is_event = record.kind == kind::APPLICATION_EVENT;
+        let (is_event, is_external) = (record.kind == kind::APPLICATION_EVENT, record.flag("external"));
         let fields = if is_event {
             ["type", "actor", "target", "outcome"]
         } else {
@@ -195,7 +195,11 @@ impl Checker {
                 agent_match(assertion, subject, record.flag("attested"))
             };
             let Some(agent) = agent.filter(|_| is_examined) else { continue };
-            let mut inquiry = Inquiry::new(assertion, content, end_user);
+            let mut inquiry = Inquiry::new(assertion, content.filter(|_| !is_external), end_user);
+            if is_external {
+                // The payload only describes the value. Empty content is not JSON, so no condition can judge it.
+                inquiry.evaluate(question, b"");
+            }
             if is_event && content.is_none() {
                 inquiry.evaluate(question, b"{}");
             }

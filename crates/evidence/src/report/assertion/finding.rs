@@ -14,14 +14,17 @@ pub enum Answer {
     Unavailable,
     /// The assertion is not about this end user.
     OtherUser,
+    /// The end user differs from the assertion's only by case or punctuation.
+    SimilarUser,
 }
 
-const WORDS: [(Answer, &str); 5] = [
+const WORDS: [(Answer, &str); 6] = [
     (Answer::True, "true"),
     (Answer::False, "false"),
     (Answer::Incomparable, "incomparable"),
     (Answer::Unavailable, "unavailable"),
     (Answer::OtherUser, "other-user"),
+    (Answer::SimilarUser, "similar-user"),
 ];
 
 /// Everything that a report learns from one call's arguments.
@@ -36,7 +39,6 @@ impl Finding {
     /// The finding of an assertion without a condition.
     pub const UNCONDITIONAL: Finding = Finding { answer: Answer::True, absent: 0 };
     pub const UNAVAILABLE: Finding = Finding { answer: Answer::Unavailable, absent: 0 };
-    pub const OTHER_USER: Finding = Finding { answer: Answer::OtherUser, absent: 0 };
 
     /// `paths` are the condition's.
     pub fn of(condition: &Condition, paths: &[String], arguments: &[u8]) -> Finding {
@@ -54,7 +56,7 @@ impl Finding {
         let (word, absent) = text.split_once(' ')?;
         let (answer, _) = WORDS.into_iter().find(|(_, known)| *known == word)?;
         let finding = Finding { answer, absent: absent.parse().ok()? };
-        let has_arguments = !matches!(answer, Answer::Unavailable | Answer::OtherUser);
+        let has_arguments = !matches!(answer, Answer::Unavailable | Answer::OtherUser | Answer::SimilarUser);
         (finding.to_string() == text && (has_arguments || finding.absent == 0)).then_some(finding)
     }
 }

@@ -1,9 +1,9 @@
 //! The payloads that one assertion needs of one entry, and the finding once they are supplied.
 
-use assent_calls::{Condition, PayloadRef};
+use assent_calls::{Condition, PayloadRef, normalized};
 use assent_ledger::hash::Hash;
 
-use super::finding::Finding;
+use super::finding::{Answer, Finding};
 use super::pattern;
 use super::syntax::Assertion;
 
@@ -19,8 +19,8 @@ pub struct Question {
 pub struct Inquiry {
     arguments: Option<Hash>,
     end_user: Option<Hash>,
-    /// Whether the end user matches; `None` until that payload is supplied.
-    is_for_user: Option<bool>,
+    /// The answer that the end user determines alone; `None` if the end user matches.
+    user_answer: Option<Answer>,
     /// The condition's result today, and as the page's format evaluates it.
     results: [Finding; 2],
 }
@@ -32,7 +32,7 @@ impl Inquiry {
         Inquiry {
             arguments: arguments.filter(|_| assertion.condition.is_some()).map(|payload| payload.commitment),
             end_user,
-            is_for_user: end_user.is_none().then_some(true),
+            user_answer: end_user.map(|_| Answer::Unavailable),
             results: [result; 2],
         }
     }
@@ -46,8 +46,12 @@ impl Inquiry {
             let (Assertion { end_user, except_end_user, .. }, name) =
                 (&question.assertion, String::from_utf8_lossy(name));
             let matches = |pattern: &String| pattern::matches_text(pattern, &name);
-            self.is_for_user =
-                Some(end_user.as_ref().is_none_or(matches) && !except_end_user.as_ref().is_some_and(matches));
+            self.user_answer = match end_user.as_ref().filter(|pattern| !matches(pattern)) {
+                _ if except_end_user.as_ref().is_some_and(matches) => Some(Answer::OtherUser),
+                Some(other) if pattern::resembles(&normalized(other), &normalized(&name)) => Some(Answer::SimilarUser),
+                Some(_) => Some(Answer::OtherUser),
+                None => None,
+            };
         }
         if let Some(arguments) = self.arguments.and_then(&content) {
             self.evaluate(question, arguments);
@@ -62,10 +66,9 @@ impl Inquiry {
 
     /// The finding today, and as the page's format has it. The end user comes first, so that all readers who get an answer get the same one.
     pub const fn findings(&self) -> [Finding; 2] {
-        match self.is_for_user {
-            None => [Finding::UNAVAILABLE; 2],
-            Some(false) => [Finding::OTHER_USER; 2],
-            Some(true) => self.results,
+        match self.user_answer {
+            Some(answer) => [Finding { answer, absent: 0 }; 2],
+            None => self.results,
         }
     }
 }

@@ -10,6 +10,8 @@ use crate::report::wording::{counted, number};
 
 /// Entries that an explanation names.
 const EXPLAINED_MAX: usize = 20;
+/// The noun of an unseen end user. An end user is a payload, which is read only if the entry matches the other clauses.
+pub(super) const END_USER: &str = "end user";
 
 /// The answer to an assertion.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,7 +40,8 @@ impl Status {
 pub enum Cause {
     /// Its arguments were erased or withheld.
     Unavailable,
-    /// Its arguments have another type, a key twice or in another case, or are not JSON.
+    /// Its arguments have another type, a key twice or in another case, are not JSON or are in an external store; or its end user only
+    /// resembles the assertion's.
     Incomparable,
     /// Its decision or the votes on it precede the report's entries.
     EarlierEntries,
@@ -69,6 +72,15 @@ impl Cause {
                 "Only the name of the agent excludes the entry, and no credential proves that name"
             }
             Cause::Unavailable => "The arguments were not supplied, or were erased or withheld",
+            Cause::Incomparable if assertion.end_user.is_some() && assertion.condition.is_none() => {
+                "The end user differs from this name only by case or punctuation"
+            }
+            Cause::Incomparable if assertion.end_user.is_some() => {
+                "The end user differs from this name only by case or punctuation, or the arguments cannot be compared"
+            }
+            Cause::Incomparable if matches!(assertion.topic, Topic::Memory(_)) => {
+                "The value cannot be compared (in an external store, another type, a key twice or in another case, or not JSON)"
+            }
             Cause::Incomparable => {
                 "The arguments cannot be compared (another type, a key twice or in another case, or not JSON)"
             }
@@ -238,8 +250,9 @@ impl AssertionResult {
         }
         let names = self.unseen_names.iter();
         lines.extend(names.map(|(noun, name)| {
+            let matching = if *noun == END_USER { "matching " } else { "" };
             format!(
-                "No {one} in the period has the {noun} {}. If the name is mistyped, this result means nothing.",
+                "No {matching}{one} in the period has the {noun} {}. If the name is mistyped, this result means nothing.",
                 quote(name)
             )
         }));

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::finding::{Answer, Finding};
-use super::result::{AssertionResult, Cause, EntryList};
+use super::result::{AssertionResult, Cause, END_USER, EntryList};
 use super::syntax::{Assertion, Stage};
 use crate::report::limits::UNREDEEMED_MAX;
 
@@ -72,7 +72,7 @@ impl Conclusion {
         let approvers = candidate.approvers;
         let has_too_few = assertion.approvers_min.map_or(Some(true), |min| approvers.map(|count| count < min));
         match (answer, has_too_few) {
-            (Answer::False | Answer::OtherUser, _) | (_, Some(false)) => Conclusion::Consistent,
+            (Answer::False | Answer::OtherUser | Answer::SimilarUser, _) | (_, Some(false)) => Conclusion::Consistent,
             (Answer::Unavailable, _) => Conclusion::Doubt(Cause::Unavailable),
             (Answer::Incomparable, _) => Conclusion::Doubt(Cause::Incomparable),
             (Answer::True, None) => Conclusion::Doubt(Cause::EarlierEntries),
@@ -104,6 +104,10 @@ pub struct Tally {
     asserted: u64,
     /// The arguments that every readable call lacks.
     always_absent: Option<u16>,
+    /// Whether an entry is known to have the assertion's end user.
+    has_user: bool,
+    /// The entries whose end user only resembles the assertion's.
+    similar_users: EntryList,
     violations: EntryList,
     undecided: BTreeMap<Cause, EntryList>,
     /// Allowed decisions that matter if they are redeemed.
@@ -116,8 +120,11 @@ pub struct Tally {
 
 impl Tally {
     pub fn decided(&mut self, assertion: &Assertion, candidate: Candidate, finding: Finding) {
-        if finding.answer == Answer::OtherUser {
-            return;
+        match finding.answer {
+            Answer::OtherUser => return,
+            Answer::SimilarUser => return self.similar_users.add(candidate.seq),
+            Answer::Unavailable => {}
+            Answer::True | Answer::False | Answer::Incomparable => self.has_user = true,
         }
         let (seq, conclusion) = (candidate.seq, Conclusion::of(assertion, candidate, finding.answer));
         if !candidate.is_in_period {
@@ -214,7 +221,14 @@ impl Tally {
         for (seq, conclusion) in std::mem::take(&mut self.unredeemed) {
             self.record(seq, conclusion.unredeemed());
         }
-        let Coverage { unseen_names, similar_names, starts_late, is_complete } = coverage;
+        if !self.has_user && self.similar_users.count > 0 {
+            let (EntryList { count, first }, all) =
+                (self.similar_users, self.undecided.entry(Cause::Incomparable).or_default());
+            all.count += count - first.len() as u64;
+            first.into_iter().for_each(|seq| all.add(seq));
+        }
+        let Coverage { mut unseen_names, similar_names, starts_late, is_complete } = coverage;
+        unseen_names.extend(assertion.end_user.clone().filter(|_| self.examined == 0).map(|name| (END_USER, name)));
         let condition = assertion.condition.as_ref();
         let (paths, optional) = condition.map(|c| (c.paths(), c.optional_paths())).unwrap_or_default();
         let absent = self.always_absent.unwrap_or_default();

@@ -25,6 +25,8 @@ impl Topic {
     pub fn has(self, record: &Record) -> bool {
         match self {
             _ if record.kind == kind::APPLICATION_EVENT => self == Topic::Events,
+            // These are an admin's interventions, which neither read nor change a value.
+            _ if matches!(record.text("op"), "quarantine" | "restore") => false,
             Topic::CallsAndMemory | Topic::Memory("access") => true,
             Topic::Memory("read") => matches!(record.text("op"), "read" | "query" | "release"),
             Topic::Memory(operation) => operation == record.text("op"),
