@@ -95,6 +95,14 @@ fn format_4_describes_application_events_and_refusals() {
 }
 
 #[test]
+fn format_4_warns_even_if_no_amount_is_readable() {
+    let sample = Sample::load("lifecycle", "run");
+    let mut proven = sample.proven();
+    proven.payloads.clear();
+    assert!(render(&proven, &sample.statement()).unwrap().html.contains("The sums may be incomplete"));
+}
+
+#[test]
 fn values_are_shown_as_recorded() {
     let deep = "[".repeat(4_000) + &"]".repeat(4_000);
     for (recorded, shown) in [

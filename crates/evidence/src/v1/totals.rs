@@ -1,5 +1,6 @@
 //! The amounts and approvers in the summary of `evidence/4`.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use assent_calls::{Amount, Amounts, CallRecord, PayloadRef};
@@ -53,13 +54,13 @@ pub fn amounts(calls: &[&CallRecord], payloads: &Payloads<'_>) -> String {
         }
         omitted += usize::from(!is_complete);
     }
-    if rows.is_empty() {
+    if rows.is_empty() && omitted == 0 {
         return String::new();
     }
     let cell = |(calls, sum): &(usize, Amount)| format!("<strong>{sum}</strong><br>{}", count(*calls, "call", "calls"));
-    let row = |(names, sums): (&[String; 3], &[(usize, Amount); 3])| {
+    let row = |(names, sums @ [.., (started, _)]): (&[String; 3], &[(usize, Amount); 3])| {
         let names = values(names.iter().map(String::as_str).filter(|name| !name.is_empty()));
-        [names].into_iter().chain(sums.iter().map(cell)).collect()
+        (*started, [names].into_iter().chain(sums.iter().map(cell)).collect())
     };
     let warning = match omitted {
         0 => String::new(),
@@ -87,20 +88,41 @@ pub fn approvers(calls: &[&CallRecord]) -> String {
     if rows.is_empty() {
         return String::new();
     }
-    let rows =
-        rows.iter().map(|(name, (approved, started))| vec![value(name), approved.to_string(), started.to_string()]);
+    let rows = rows
+        .iter()
+        .map(|(name, (approved, started))| (*started, vec![value(name), approved.to_string(), started.to_string()]));
     format!(
         "<h2>Approvers</h2>\n{}<p>Only votes that still counted when an approval was granted are included, unless it was withdrawn.</p>\n",
         table(&["Approver", "Calls approved", "Of these, started"], rows)
     )
 }
 
-fn table(titles: &[&str], rows: impl ExactSizeIterator<Item = Vec<String>>) -> String {
+/// Each row is its number of started calls and its cells. The rows with the most started calls come first.
+fn table(titles: &[&str], rows: impl Iterator<Item = (usize, Vec<String>)>) -> String {
+    let mut rows: Vec<_> = rows.collect();
+    if rows.is_empty() {
+        return String::new();
+    }
+    rows.sort_by_key(|(started, _)| Reverse(*started));
     let more = match rows.len().saturating_sub(ROWS_MAX) {
         0 => String::new(),
         more => format!("<p><strong>Not listed: {}.</strong></p>\n", count(more, "more row", "more rows")),
     };
-    let rows: String =
-        rows.take(ROWS_MAX).map(|cells| format!("<tr><td>{}</td></tr>\n", cells.join("</td><td>"))).collect();
+    let rows: String = rows
+        .iter()
+        .take(ROWS_MAX)
+        .map(|(_, cells)| format!("<tr><td>{}</td></tr>\n", cells.join("</td><td>")))
+        .collect();
     format!("<table>\n<thead><tr><th>{}</th></tr></thead>\n{rows}</table>\n{more}", titles.join("</th><th>"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_table_keeps_the_rows_with_the_most_started_calls() {
+        let html = table(&["Tool"], (0..=ROWS_MAX).map(|started| (started, vec![started.to_string()])));
+        assert!(html.contains("<td>40</td>") && !html.contains("<td>0</td>") && html.contains("1 more row"), "{html}");
+    }
 }
