@@ -38,6 +38,25 @@ async fn a_long_period_is_packed_and_its_summary_covers_all_of_it() {
     let verified = desk.0.cluster.commands().output(Program::AssentVerify, &arguments).await.unwrap();
     assert!(verified.out.starts_with("VALID: ") && verified.out.contains(" 0 withheld"), "{}", verified.out);
     forgeries_fail(&desk);
+    later_erasures_leave_it_possible(&desk).await;
+}
+
+/// There are more erasures after the period than a directory has files.
+async fn later_erasures_leave_it_possible(desk: &Desk) {
+    desk.ok("agent", "run open last --subject agent-1").await;
+    desk.ok("agent", "run step last --subject agent-1 --kind user-input --user kim --content end").await;
+    let last = desk.json("auditor", "payload export --user kim").await.remove(0);
+    let until = text(&last["entries"][0]["time"]);
+    desk.ok("admin", "payload erase --tenant acme --matching note --scope payload --receipt receipt --yes").await;
+    desk.ok("operator", "seal").await;
+    let line = format!("evidence --tenant acme --because test --sign-with clerk.key --until {until} erased");
+    let made = desk.ok("auditor", &line).await;
+    assert!(made.err.contains("later erasures do not fit"), "{}", made.err);
+    let page = desk.read("erased/index.html");
+    assert!(page.contains("withheld by the preparer") && page.contains("erased from the ledger"));
+    let arguments = ["erased", "--root-key", "keys/root.pub"];
+    let verified = desk.0.cluster.commands().output(Program::AssentVerify, &arguments).await.unwrap();
+    assert!(verified.out.starts_with("VALID: "), "{}", verified.out);
 }
 
 /// Anyone can sign the list of files again, so the proofs alone must reject these.

@@ -62,6 +62,12 @@ pub async fn evidence(source: &Source, request: EvidenceRequest, key: &SecretKey
     let start = directory::skip_expired(source, &mut statement.selector, 0).await?;
     let selection = selection::select(&entries, &statement.selector, request.with_policy).await?;
     let expired = selection.has_expired.then(|| "some entries of the run have expired and are omitted".to_owned());
+    let omitted = Some(selection.omitted_erasures).filter(|count| *count > 0).map(|count| {
+        format!(
+            "the proofs of {count} later erasures do not fit, so the page marks those payloads as withheld; to prove the erasures, \
+             select fewer entries or a period that includes the erasures"
+        )
+    });
     let payloads = payloads(source, &request, &selection).await?;
     let (mut files, warning) = files(source, selection, payloads, &mut statement).await?;
 
@@ -78,7 +84,8 @@ pub async fn evidence(source: &Source, request: EvidenceRequest, key: &SecretKey
     let listed = files.iter().map(|(path, bytes)| Listed::new(path.clone(), bytes)).collect();
     files.insert(CONTENTS.to_owned(), directory::sign(origin, statement.to_lines(), listed, key)?);
     let (payloads, size) = (proven.payloads.len(), proven.checkpoint.size.0);
-    let warnings = warning.into_iter().chain(start).chain(expired).chain(losses.iter().map(Loss::to_string)).collect();
+    let warnings =
+        [warning, start, expired, omitted].into_iter().flatten().chain(losses.iter().map(Loss::to_string)).collect();
     Ok(Evidence { files, page, payloads, size, warnings })
 }
 

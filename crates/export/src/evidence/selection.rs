@@ -8,7 +8,7 @@ use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
 use assent_sdk::TenantReader;
 
-use super::limits::PERIOD_ENTRIES_MAX;
+use super::limits::{PERIOD_ENTRIES_MAX, RESERVED_FILES};
 use crate::entries::{collect, list, parse};
 use crate::error::ExportError;
 
@@ -22,6 +22,8 @@ pub struct Selection {
     pub bounds: Vec<Record>,
     /// Whether entries of the selected run have expired.
     pub has_expired: bool,
+    /// The number of erasures whose proofs do not fit in the directory.
+    pub omitted_erasures: usize,
 }
 
 /// Whether a call among a run's entries was requested in another run, or may have started in one. Looking for it costs the whole period.
@@ -64,9 +66,18 @@ pub async fn select(entries: &TenantReader, selector: &Selector, with_policy: bo
     let policies = policies(entries, &selected, with_policy).await?;
     let keys = key_history(entries, &selected).await?;
     let names = names(entries, &selected).await?;
-    let related = erasures.into_iter().chain(policies).chain(keys).chain(names);
+    let proofs = policies.len() + keys.len() + names.len() + if is_period { 0 } else { selected.len() };
+    let capacity = FILES_MAX.saturating_sub(RESERVED_FILES + proofs);
+    let omitted_erasures = erasures.len().saturating_sub(capacity);
+    let related = erasures.into_iter().take(capacity).chain(policies).chain(keys).chain(names);
     let related = related.filter(|record| !contains(&selected, record)).map(|record| (record.seq, record)).collect();
-    Ok(Selection { selected, related, bounds: before.into_iter().chain(after).collect(), has_expired })
+    Ok(Selection {
+        selected,
+        related,
+        bounds: before.into_iter().chain(after).collect(),
+        has_expired,
+        omitted_erasures,
+    })
 }
 
 fn contains(selected: &[Record], record: &Record) -> bool {
@@ -133,7 +144,8 @@ async fn erasures(entries: &TenantReader, selected: &[Record]) -> Result<Vec<Rec
     let payloads: BTreeSet<Hash> = selected.iter().flat_map(|r| &r.payloads).map(|p| p.commitment).collect();
     let is_wanted =
         |r: &Record| r.hash("commitment").is_some_and(|hash| payloads.contains(&hash)) && !contains(selected, r);
-    list(&entries.of_kind(kind::ERASED), is_wanted).await
+    // The number of payloads limits the result.
+    collect(&mut entries.of_kind(kind::ERASED).entries().await?, usize::MAX, is_wanted).await
 }
 
 /// The changes of the tenant's signers up to the last selected entry, if a selected entry depends on them.
