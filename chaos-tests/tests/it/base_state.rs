@@ -226,6 +226,8 @@ async fn listings_and_exports_say_when_entries_have_expired() {
     let ledger = AgedLedger::start().await;
     ledger.call("acme", "gone").await;
     end_retention(&ledger, history(&ledger).await).await;
+    let early = "--config client.toml --token-file acme.token report --tenant acme --until 5d early";
+    ledger.run(Program::Assent, early, 1, &["at its end have expired"]).await;
     for command in ["entries", "entries --newest-first", "calls", "export --format dare -"] {
         for selection in ["--run long", "--since 30d"] {
             ledger.assent("acme", &format!("{command} {selection}"), &[NOTE]).await;

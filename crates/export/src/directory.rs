@@ -7,6 +7,7 @@ use assent_ledger::evidence::{Contents, ENTRIES, KEYS, Listed};
 use assent_ledger::ids::{Origin, Time};
 use assent_ledger::keys::SecretKey;
 use assent_ledger::witness;
+use assent_sdk::TenantReader;
 
 use crate::attested;
 use crate::entries::parse;
@@ -43,25 +44,37 @@ pub async fn skip_expired(
     selector: &mut Selector,
     lead_in_micros: u64,
 ) -> Result<Option<String>, ExportError> {
-    let entries = source.entries(&selector.tenant).during(None, selector.until);
-    if selector.since.is_some() || selector.subject != Subject::Period {
+    let (entries, until) = (source.entries(&selector.tenant), selector.until);
+    if selector.since.is_some()
+        || selector.subject != Subject::Period
+        || !has_expired(&entries.during(None, until)).await?
+    {
         return Ok(None);
     }
-    // A listing of any type that can expire reports all expired entries, so a rare type finds out without transferring the period.
+    // Some entries outlast later ones, so the period starts after the last gap. The first entry after the period also has to exist.
+    let (mut listing, mut next, mut start, mut is_bounded) = (entries.entries().await?, (0, 0), None, false);
+    while !is_bounded && let Some(record) = parse(listing.next().await?)? {
+        start = if record.tseq == next.0 { start } else { Some(record.time) };
+        (next, is_bounded) = ((record.tseq + 1, record.seq + 1), until.is_some_and(|until| record.time >= until));
+    }
+    let since = start.map(|start| Time(start.0.saturating_add(lead_in_micros + 1)));
+    let ends_expired = !is_bounded && has_expired(&entries.starting_at(next.1)).await?;
+    if ends_expired || since.zip(until).is_some_and(|(since, until)| since >= until) {
+        return Err(ExportError::Failed(format!(
+            "the period cannot be proven, because the entries of tenant {} at its end have expired; a period can start only \
+             after a later entry of the tenant",
+            selector.tenant
+        )));
+    }
+    selector.since = since;
+    Ok(since.map(|since| format!("the period starts at {since}, because earlier entries have expired")))
+}
+
+/// A listing of any type that can expire reports all expired entries, so a rare type finds out without transferring the entries.
+async fn has_expired(entries: &TenantReader) -> Result<bool, ExportError> {
     let mut probe = entries.of_kind(kind::APPROVAL_VOID).entries().await?;
     while probe.next().await?.is_some() {}
-    if probe.first_expired().is_none() {
-        return Ok(None);
-    }
-    // Some entries outlast later ones, so the period starts after the last gap.
-    let (mut listing, mut next, mut start) = (entries.entries().await?, 0, Time(0));
-    while let Some(record) = parse(listing.next().await?)? {
-        start = if record.tseq == next { start } else { record.time };
-        next = record.tseq + 1;
-    }
-    let since = Time(start.0.saturating_add(lead_in_micros + 1));
-    selector.since = Some(since).filter(|since| selector.until.is_none_or(|until| *since < until));
-    Ok(selector.since.map(|since| format!("the period starts at {since}, because earlier entries have expired")))
+    Ok(probe.first_expired().is_some())
 }
 
 /// Adds the entries' proofs, their checkpoint's attestations and the ledger's keys. Returns a warning if attestations are missing.
