@@ -205,7 +205,8 @@ fn describe(task: &Task, tally: &mut Tally) -> Result<Lines, Failure> {
     let hidden = match heads {
         Some(_) => "the entries that are only hashes, which include all of any tenant that is not listed above",
         None => {
-            "whether a tenant's last entries are among the hashes; that requires an --archive that covers the export"
+            "the entries that are only hashes, which include all of any tenant that is not listed above; and whether a tenant's last \
+             entries are among them, which requires an --archive that covers the export"
         }
     };
     notes.extend((tally.hashes_only > 0).then(|| hidden.to_owned()));

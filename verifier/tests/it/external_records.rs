@@ -177,7 +177,11 @@ fn an_export_is_checked_against_the_root_key() {
         expect(run(&export, &[]), code, &[cause]);
     }
     fs::write(export.join("entries.jsonl"), genuine.replace(lines[seqs[2] as usize], "")).unwrap();
-    expect(run(&export, &[]), 0, &["3 entries are only hashes", "whether a tenant's last entries"]);
+    expect(
+        run(&export, &[]),
+        0,
+        &["3 entries are only hashes", "any tenant that is not listed", "whether a tenant's last entries"],
+    );
     expect(
         history.against("export", &History::new(&["ab", "aba", "a"], None), "archive"),
         12,
