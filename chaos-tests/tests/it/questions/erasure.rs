@@ -36,6 +36,9 @@ async fn a_person_is_found_with_the_rest_of_their_calls_and_erased() {
     let left = &found["search"]["not_selected"];
     assert_eq!((&left["inside_words"], left["policies"].as_array().unwrap().len()), (&json!(1), 1));
     assert_eq!(left["permanent_fields"][0]["field"], "run_id");
+    assert_eq!(left["in_same_runs"], 0);
+    let one_call = desk.json("auditor", "payload find DE02").await.remove(0);
+    assert_eq!(one_call["search"]["not_selected"]["in_same_runs"], 2, "the other call of the run a");
     assert_eq!(selected(&find("--scope payload").await), matches);
     assert_eq!(selected(&find("--scope run --partial").await).len(), expected.len() + 2);
 

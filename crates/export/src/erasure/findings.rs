@@ -63,6 +63,8 @@ pub struct Findings {
     pub partial_examples: Vec<Finding>,
     /// Memory writes that are not selected, and whose key an SDK has hashed.
     pub hashed_keys: u64,
+    /// Payloads that are not selected, in the runs of those that are. Counted only for the scope of calls.
+    pub in_same_runs: u64,
     /// The positions of the policies that contain a text.
     pub policies: Vec<u64>,
     /// For each field of entries that contains a text: the number of entries, and the first one's position.
@@ -79,7 +81,7 @@ impl Findings {
             "searched": self.searched, "selected": self.selected.len(),
             "not_opened": {"erased": self.erased, "missing": self.unopened - self.erased},
             "not_selected": {
-                "inside_words": self.partial, "hashed_keys": self.hashed_keys, "policies": policies,
+                "inside_words": self.partial, "hashed_keys": self.hashed_keys, "policies": policies, "in_same_runs": self.in_same_runs,
                 "permanent_fields": self.permanent.iter().map(field).collect::<Value>(),
             },
         })

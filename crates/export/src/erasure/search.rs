@@ -149,6 +149,8 @@ struct Search<'a> {
     calls: Calls,
     /// The runs to select entirely.
     runs: BTreeSet<String>,
+    /// The number of readable payloads in each run.
+    run_payloads: BTreeMap<String, u64>,
 }
 
 #[derive(Default)]
@@ -173,6 +175,7 @@ impl<'a> Search<'a> {
             first_seq: None,
             calls: Calls::default(),
             runs: BTreeSet::new(),
+            run_payloads: BTreeMap::new(),
         }
     }
 
@@ -186,6 +189,9 @@ impl<'a> Search<'a> {
         self.count(entry, contents);
         let payloads = self.readable(entry, contents);
         for finding in &payloads {
+            if self.scope == Scope::Call && !finding.run_id.is_empty() {
+                *self.run_payloads.entry(finding.run_id.clone()).or_default() += 1;
+            }
             if finding.occurrence.is_some() && !self.is_match(finding) {
                 self.findings.partial += 1;
                 let examples = &mut self.findings.partial_examples;
@@ -325,6 +331,10 @@ impl<'a> Search<'a> {
         findings
             .partial_examples
             .retain(|found| !selected.contains_key(&(found.payload.seq, found.payload.commitment)));
+        let runs: Vec<&String> =
+            selected.values().map(|(_, found)| &found.run_id).filter(|run| !run.is_empty()).collect();
+        let all: u64 = BTreeSet::from_iter(&runs).into_iter().filter_map(|run| self.run_payloads.get(*run)).sum();
+        findings.in_same_runs = all.saturating_sub(runs.len() as u64);
         // An erasure during the search can follow the reading of its payload.
         findings.erased = findings.erased.min(findings.unopened);
         findings

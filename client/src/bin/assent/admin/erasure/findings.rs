@@ -52,6 +52,12 @@ pub fn report(findings: &Findings) -> String {
         let writes = counted(findings.hashed_keys, "memory write");
         format!("{writes} under other keys that an SDK hashed; to find one, give its whole key exactly, such as 'customer NAME'")
     }));
+    remains.extend((findings.in_same_runs > 0).then(|| {
+        let payloads = counted(findings.in_same_runs, "other payload");
+        format!(
+            "{payloads} in the same runs, such as the agent's replies; if each run concerns one person, use --scope run"
+        )
+    }));
     if findings.partial > 0 {
         let payloads = counted(findings.partial, "payload");
         remains.push(format!("{payloads} with the text only inside a longer word or number; --partial selects them"));
