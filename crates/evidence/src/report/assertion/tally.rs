@@ -104,7 +104,7 @@ pub struct Tally {
     asserted: u64,
     /// The arguments that every readable call lacks.
     always_absent: Option<u16>,
-    /// Whether an entry is known to have the assertion's end user.
+    /// Whether a counted entry is known to have the assertion's end user.
     has_user: bool,
     /// The entries whose end user only resembles the assertion's.
     similar_users: EntryList,
@@ -123,8 +123,7 @@ impl Tally {
         match finding.answer {
             Answer::OtherUser => return,
             Answer::SimilarUser => return self.similar_users.add(candidate.seq),
-            Answer::Unavailable => {}
-            Answer::True | Answer::False | Answer::Incomparable => self.has_user = true,
+            Answer::True | Answer::False | Answer::Incomparable | Answer::Unavailable => {}
         }
         let (seq, conclusion) = (candidate.seq, Conclusion::of(assertion, candidate, finding.answer));
         if !candidate.is_in_period {
@@ -169,6 +168,7 @@ impl Tally {
         let (was_satisfying, was_lacking) = earlier.map_or((false, false), |e| (e.is_satisfying, e.is_lacking));
         let is_satisfying = was_satisfying || finding.answer == Answer::True;
         let is_lacking = was_lacking || finding.absent != 0;
+        self.has_user |= finding.answer != Answer::Unavailable;
         self.examined += u64::from(earlier.is_none());
         self.asserted += u64::from(earlier.is_none() && candidate.agent != AgentMatch::Certain);
         self.satisfying += u64::from(is_satisfying && !was_satisfying);
