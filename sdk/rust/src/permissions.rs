@@ -5,8 +5,9 @@ use assent_proto::v1;
 
 use crate::client::Client;
 use crate::deadline::Deadline;
+use crate::error::ClientError;
 
-/// A credential's role and tenant. If the node does not name them, every check passes and the request itself decides.
+/// A credential's role and tenant. An older node does not name them; the request itself then decides.
 #[derive(Debug, Clone)]
 pub struct Permissions(Option<v1::WhoamiResponse>);
 
@@ -36,7 +37,10 @@ impl Permissions {
 
 impl Client {
     /// The permissions of the client's credential.
-    pub async fn permissions(&self, deadline: Deadline) -> Permissions {
-        Permissions(self.whoami_stale(deadline).await.ok())
+    pub async fn permissions(&self, deadline: Deadline) -> Result<Permissions, ClientError> {
+        match self.whoami_stale(deadline).await {
+            Err(ClientError::Refused { code, .. }) if code == "UNIMPLEMENTED" => Ok(Permissions(None)),
+            caller => Ok(Permissions(Some(caller?))),
+        }
     }
 }

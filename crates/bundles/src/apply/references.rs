@@ -53,7 +53,7 @@ pub async fn check_policies(
     let mut listed = Vec::new();
     if scope.exists && named.iter().any(|(_, references)| !references.is_empty()) {
         // A monitor's dry run cannot list them.
-        if plan.ledger.client.permissions(plan.ledger.deadline()).await.has_role("monitor") {
+        if plan.ledger.client.permissions(plan.ledger.deadline()).await?.has_role("monitor") {
             return Ok(());
         }
         match plan.ledger.client.all_issuers(scope.list_request(), plan.ledger.deadline).await {

@@ -40,7 +40,7 @@ pub async fn source(
     timeout: Duration,
 ) -> Result<Option<Vec<u8>>, ClientError> {
     let Some(commitment) = version.commitment else { return Ok(None) };
-    if !client.permissions(Deadline::after(timeout)).await.reads_all_payloads(tenant) {
+    if !client.permissions(Deadline::after(timeout)).await?.reads_all_payloads(tenant) {
         return Ok(None);
     }
     match client.verified_payload((tenant, version.seq), &commitment, Deadline::after(timeout)).await {

@@ -12,9 +12,12 @@ pub async fn fetch_many(
     with_key: bool,
 ) -> Result<Vec<Option<v1::PayloadResponse>>, CliError> {
     let (client, tenant) = (&reader.client, &reader.filter.tenant);
-    let answers = match client.permissions(reader.deadline()).await {
+    let answers = match client.permissions(reader.deadline()).await? {
         permissions if permissions.reads_all_payloads(tenant) => {
             client.payloads(tenant, commitments, with_key, reader.deadline()).await?
+        }
+        permissions if permissions.has_role("monitor") || permissions.has_role("operator") => {
+            vec![None; commitments.len()]
         }
         // Other roles than admins and auditors read only their own payloads, one at a time.
         _ => {

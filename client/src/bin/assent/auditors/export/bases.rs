@@ -26,7 +26,7 @@ pub struct TenantBases {
 impl TenantBases {
     /// The list is empty for a role that may not read the state, and with a node that predates bases.
     pub async fn list(tenant: TenantReader, start: u64, with_keys: bool) -> Result<Self, CliError> {
-        if !tenant.client.permissions(tenant.deadline()).await.reads_all_payloads(&tenant.filter.tenant) {
+        if !tenant.client.permissions(tenant.deadline()).await?.reads_all_payloads(&tenant.filter.tenant) {
             return Ok(TenantBases { tenant, bases: Vec::new() });
         }
         let mut bases = match tenant.client.bases(&tenant.filter.tenant, with_keys, tenant.deadline()).await {

@@ -95,7 +95,7 @@ impl History<'_> {
     ) -> Result<Vec<Content>, CliError> {
         // Batches are for admins and auditors; an agent reads its own payloads one by one.
         if wanted.iter().filter(|(_, payload)| payload.is_some()).count() > PAYLOAD_REQUESTS_MAX
-            && let permissions = self.permissions().await
+            && let permissions = self.permissions().await?
             && wanted.iter().all(|(call, _)| permissions.reads_all_payloads(&call.tenant))
         {
             match self.read_batches(&wanted).await {
@@ -109,11 +109,12 @@ impl History<'_> {
 
     pub(super) async fn read(&self, call: &CallRecord, payload: Option<&PayloadRef>) -> Result<Content, CliError> {
         let Some(payload) = payload else { return Ok(Content::Absent) };
-        let permissions = self.permissions().await;
+        let permissions = self.permissions().await?;
         if permissions.has_role("approver") && call.votes().any(|vote| vote.counted) {
             return self.read_as_voter(call, payload).await;
         }
-        if !permissions.has_role("agent") && !permissions.reads_all_payloads(&call.tenant) {
+        let is_author = call.votes().any(|vote| vote.seq == payload.seq && permissions.is_subject(&vote.approver));
+        if !is_author && !permissions.has_role("agent") && !permissions.reads_all_payloads(&call.tenant) {
             return Ok(Content::Unreadable);
         }
         let found =
@@ -121,14 +122,14 @@ impl History<'_> {
         Ok(found.map_or(Content::Unreadable, |found| Content::Bytes(found.content)))
     }
 
-    async fn permissions(&self) -> &Permissions {
-        self.permissions.get_or_init(|| self.client.permissions(self.context.deadline())).await
+    async fn permissions(&self) -> Result<&Permissions, ClientError> {
+        self.permissions.get_or_try_init(|| self.client.permissions(self.context.deadline())).await
     }
 
     /// Tries the caller's own vote, then one of each voter, because the node knows which subjects are linked to the caller.
     async fn read_as_voter(&self, call: &CallRecord, payload: &PayloadRef) -> Result<Content, CliError> {
         let Some(payload) = self.voted_version(call, payload).await? else { return Ok(Content::Unreadable) };
-        let permissions = self.permissions().await;
+        let permissions = self.permissions().await?;
         let votes: BTreeMap<&str, u64> =
             call.votes().filter(|vote| vote.counted).map(|vote| (vote.approver.as_str(), vote.seq)).collect();
         let own = votes.iter().filter(|(voter, _)| permissions.is_subject(voter));
