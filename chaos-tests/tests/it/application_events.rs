@@ -85,6 +85,7 @@ async fn a_file_keeps_its_order_within_a_quota_and_continues_after_a_wrong_line(
             .contains("recorded 20 events; 180 already")
     );
     assert!(done(assent(&real, &format!("{line} --skip 190")).await).contains("recorded 0 events; 10 already"));
+    refused(&assent(&real, &format!("{line} --skip 201")).await, "only 200 events");
     assert_eq!(targets(&real).await, (0..200).collect::<Vec<_>>());
     assert_eq!(std::fs::read_to_string(real.cluster.dir().join("receipts")).unwrap().lines().count(), 200);
     assert_eq!(
@@ -103,8 +104,14 @@ async fn a_recorder_reads_only_its_identity_and_public_facts_of_the_cluster() {
         (event.id, event.data) = (Some("1".into()), serde_json::from_str(data).unwrap());
         recorder.record_event(&event, deadline()).await.map(|result| result.replayed).ok()
     };
-    assert_eq!(deliver(r#"{"a":1,"b":2}"#).await, Some(false));
-    assert_eq!([deliver(r#"{ "b": 2, "a": 1 }"#).await, deliver(r#"{"a":1,"b":3}"#).await], [Some(true), None]);
+    assert_eq!(deliver(r#"{"a":["é"],"b":100000000000000000001}"#).await, Some(false));
+    assert_eq!(
+        [
+            deliver(r#"{ "b": 100000000000000000001, "a": [ "\u00e9" ] }"#).await,
+            deliver(r#"{"a":["é"],"b":100000000000000000002}"#).await
+        ],
+        [Some(true), None]
+    );
     let raw = RawClient::connect(&real.keys_dir(), real.cluster.nodes()[0].ports.client).await.unwrap();
     let (mut answered, mut forbidden) = (BTreeSet::new(), 0);
     for method in SERVICES.iter().flat_map(|service| service.methods) {

@@ -13,12 +13,15 @@ use assent_ledger::ids::Seq;
 use assent_proto::v1::events_client::EventsClient;
 use assent_proto::v1::events_server::Events;
 use assent_proto::v1::{RecordEventsRequest, RecordEventsResponse, RecordedEvent};
+use serde::Deserialize;
+use serde_json::value::RawValue;
 use tokio::task::coop::consume_budget;
 use tonic::metadata::MetadataMap;
 use tonic::{Request, Response};
 
 use super::commands::ServiceResult;
 use super::errors::{self, CallError, ResponseError};
+use super::limits::COMPARED_DEPTH_MAX;
 use super::quotas::Admission;
 use super::route::Route;
 use super::server::LEDGER_MESSAGE_BYTES_MAX;
@@ -195,8 +198,24 @@ fn is_same(one: &NewEvent, other: &NewEvent) -> bool {
 }
 
 fn is_same_json(one: &[u8], other: &[u8]) -> bool {
-    let parse = |bytes: &[u8]| serde_json::from_slice::<serde_json::Value>(bytes).ok();
-    parse(one).is_some_and(|value| Some(value) == parse(other))
+    let values = serde_json::from_slice(one).ok().zip(serde_json::from_slice(other).ok());
+    values.is_some_and(|(one, other)| is_same_value(one, other, COMPARED_DEPTH_MAX))
+}
+
+/// Numbers are compared as text, because a float would round them.
+fn is_same_value(one: &RawValue, other: &RawValue, depth: usize) -> bool {
+    fn both<'a, T: Deserialize<'a>>(one: &'a RawValue, other: &'a RawValue) -> Option<(T, T)> {
+        serde_json::from_str(one.get()).ok().zip(serde_json::from_str(other.get()).ok())
+    }
+    let Some(depth) = depth.checked_sub(1) else { return one.get() == other.get() };
+    if let Some((ones, others)) = both::<BTreeMap<String, &RawValue>>(one, other) {
+        ones.keys().eq(others.keys())
+            && ones.values().zip(others.values()).all(|(one, other)| is_same_value(one, other, depth))
+    } else if let Some((ones, others)) = both::<Vec<&RawValue>>(one, other) {
+        ones.len() == others.len() && ones.iter().zip(others).all(|(one, other)| is_same_value(one, other, depth))
+    } else {
+        one.get() == other.get() || both::<String>(one, other).is_some_and(|(one, other)| one == other)
+    }
 }
 
 fn id_reused(number: u64, other: &str) -> ApiError {

@@ -6,6 +6,8 @@ use super::server::{LEDGER_MESSAGE_BYTES_MAX, MESSAGE_BYTES_MAX};
 pub(super) const BATCH_COMMANDS_MAX: usize = 256;
 /// Size limit of the results of one batch or `EvaluateMany`; the rest of the message is reserved for a thousand failures.
 pub(super) const RESULTS_BYTES_MAX: usize = LEDGER_MESSAGE_BYTES_MAX - (1 << 20);
+/// Below this depth, the data of a redelivered event is compared byte for byte.
+pub(super) const COMPARED_DEPTH_MAX: usize = 16;
 /// Rows of a page whose request sets no limit.
 pub(super) const PAGE_DEFAULT: u64 = 100;
 /// Most rows of a page.

@@ -49,7 +49,7 @@ export async function record(
   if (!Array.isArray(events)) throw new TypeError("recordAll takes a list of events; for one event, use record");
   const sent: Json[] = events.map(event => {
     if (typeof event !== "object" || !event) throw new TypeError("an event is an object with a type");
-    if ("enduser" in event) return jsonOf(event);
+    if (event.enduser != null) return jsonOf(event);
     const { endUser, ...rest } = event;
     return jsonOf({ end_user: endUser == null ? runs.user : userName(endUser), ...rest });
   });

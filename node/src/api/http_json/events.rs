@@ -41,11 +41,11 @@ impl Format {
         if headers.get(header::CONTENT_ENCODING).is_some_and(|encoding| encoding != "identity") {
             return Err(ApiError::malformed("`content-encoding` is not supported; send the body uncompressed"));
         }
-        match FORMATS.into_iter().find(|(media, _)| must_be(media, headers).is_ok()) {
-            None if headers.contains_key("ce-specversion") => {
-                attributes(headers).map(|found| Some(Format::Binary(found)))
+        match FORMATS.into_iter().find(|(media, _)| must_be(media, headers).is_ok()).map(|(_, format)| format) {
+            None | Some(Format::Lines) if headers.contains_key("ce-specversion") => {
+                Ok(Some(Format::Binary(attributes(headers)?)))
             }
-            found => Ok(found.map(|(_, format)| format)),
+            format => Ok(format),
         }
     }
 

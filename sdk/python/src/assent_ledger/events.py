@@ -82,8 +82,8 @@ def event_of(kind: str, fields: Mapping[str, Any]) -> dict[str, object]:
 
 def with_end_user(event: Mapping[str, Any]) -> dict[str, Any]:
     """The event with its own end user, or else that of the enclosing block."""
-    user = event.get("end_user", event.get("enduser"))
-    if user is not None and "end_user" not in event:
+    user = event.get("end_user")
+    if user is None and event.get("enduser") is not None:
         return dict(event)
     return {**event, "end_user": current().user if user is None else checked_user(user)}
 

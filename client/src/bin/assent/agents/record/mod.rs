@@ -78,7 +78,7 @@ pub async fn run(context: &Context, mut args: RecordArgs) -> Result<(), CliError
         Import { request_id: context.request_id(), receipt_out, is_pipe, done: skip, skip, ..Import::default() };
     match import.run(context, events).await {
         Ok(()) => import.print(context, file.is_none()),
-        Err(error) if import.done == skip => Err(error),
+        Err(error) if import.done == 0 || !import.has_skipped => Err(error),
         Err(error) => Err(CliError::Partial(import.progress(&error), Box::new(error))),
     }
 }
@@ -104,6 +104,7 @@ struct Import {
     /// Whether the user was told the current request id.
     is_announced: bool,
     skip: u64,
+    has_skipped: bool,
     /// The events that were skipped, or that the ledger has confirmed.
     done: u64,
     /// The events that the ledger already had.
@@ -116,11 +117,15 @@ struct Import {
 impl Import {
     async fn run(&mut self, context: &Context, mut events: mpsc::Receiver<input::Item>) -> Result<(), CliError> {
         let (client, mut pending, mut chunk_max) = (context.client()?, VecDeque::new(), CHUNK_EVENTS_MAX);
-        for _ in 0..self.skip {
-            if let Some(Err(cause)) = events.recv().await {
-                return Err(CliError::Failed(format!("cannot read the skipped events: {cause}")));
-            }
+        for skipped in 0..self.skip {
+            let too_few = || Err(format!("the input has only {}", counted(skipped, "event")));
+            events
+                .recv()
+                .await
+                .unwrap_or_else(too_few)
+                .map_err(|cause| CliError::Failed(format!("--skip: {cause}")))?;
         }
+        self.has_skipped = true;
         self.next_seq = client.cluster_info(context.deadline()).await?.size;
         let (is_id_given, mut id_since) = (!self.request_id.is_empty(), None::<Instant>);
         loop {
@@ -184,11 +189,18 @@ impl Import {
     fn progress(&self, error: &CliError) -> String {
         let is_too_old =
             matches!(error, CliError::Client(ClientError::Refused { code, .. }) if code == "REQUEST_ID_TOO_OLD");
-        let flags = if is_too_old { format!("--skip {} and no --request-id", self.done) } else { self.resumption() };
-        format!(
-            "Before that, {} had been recorded. To record the rest, run it again with {flags}",
-            counted(self.done, "event")
-        )
+        let input = if self.is_pipe { "the same input from its start, " } else { "" };
+        let advice = match (is_too_old, self.done > self.skip + self.replayed) {
+            (false, _) => format!("To record the rest, run it again with {input}{}", self.resumption()),
+            (true, true) => {
+                format!("To record the rest, run it again with {input}--skip {} and no --request-id", self.done)
+            }
+            (true, false) => {
+                "An earlier run may have recorded more; find its last event with `assent entries`, and --skip up to it"
+                    .to_owned()
+            }
+        };
+        format!("Before that, {} had been recorded. {advice}", counted(self.done, "event"))
     }
 
     fn print(&self, context: &Context, is_single: bool) -> Result<(), CliError> {
