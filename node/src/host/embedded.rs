@@ -120,9 +120,11 @@ fn claim(directory: &Path) -> Result<(PathBuf, File), StartError> {
     let unusable = |error: io::Error| failed(format!("cannot use the directory {}: {error}", directory.display()));
     DirBuilder::new().recursive(true).mode(0o700).create(directory).map_err(unusable)?;
     let path = directory.canonicalize().map_err(unusable)?;
-    let is_ledger = ["lock", "root.key", "client.toml"].iter().any(|name| path.join(name).exists());
     let mut names = path.read_dir().map_err(unusable)?.flatten().map(|entry| entry.file_name());
-    if !is_ledger && names.any(|name| name != "lost+found" && !name.as_encoded_bytes().starts_with(b".")) {
+    let has_files = names.any(|name| name != "lost+found" && !name.as_encoded_bytes().starts_with(b"."));
+    // Checked second: a concurrent open creates its lock first, so any file of its that was listed implies the lock.
+    let is_ledger = ["lock", "root.key", "client.toml"].iter().any(|name| path.join(name).exists());
+    if has_files && !is_ledger {
         return Err(failed(format!("{} contains other files and no ledger; use an empty directory", path.display())));
     }
     // A ledger that was just dropped may still be stopping.
