@@ -2,15 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::PermissionsExt;
+use std::process::Stdio;
 use std::time::Duration;
 
 use assent_chaos_tests::support::raw_client::{RawClient, with_token};
-use assent_chaos_tests::support::real_cluster::{RealCluster, TENANT, allowed_call};
+use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call};
 use assent_ledger::json::Value;
 use assent_proto::describe::SERVICES;
 use assent_proto::v1::batch_client::BatchClient;
 use assent_proto::v1::ledger_client::LedgerClient;
 use assent_sdk::{Client, Event, v1};
+use assent_testkit::commands::Program;
 use serde_json::json;
 
 use super::payload_readers::{deadline, entries, issue, token};
@@ -191,4 +193,26 @@ async fn ordinary_reads_of_each_role_are_no_refusals() {
     real.cluster.start(0).unwrap();
     real.cluster.wait_ready().await.unwrap();
     assert_eq!(entries(&real.cluster.client().unwrap(), "assent.request.refused").await, []);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_interrupted_import_says_how_to_continue() {
+    let (real, _) = cluster("events-interrupted", 1).await;
+    done(assent(&real, "tenant quota acme --requests-per-second 20").await);
+    write_events(&real, 300);
+    let line = "--token-file ci.token record --file events.jsonl";
+    let mut command = real.cluster.commands().program(Program::Assent);
+    let child = command.args(["--config", "client.toml"]).args(line.split(' ')).stderr(Stdio::piped()).spawn().unwrap();
+    let started = async {
+        while targets(&real).await.is_empty() {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    tokio::time::timeout(CALL_MAX, started).await.unwrap();
+    assert!(std::process::Command::new("kill").args(["-INT", &child.id().to_string()]).status().unwrap().success());
+    let message = String::from_utf8(child.wait_with_output().unwrap().stderr).unwrap();
+    let (_, flags) = message.trim_end().split_once("run it again with ").unwrap();
+    done(assent(&real, "tenant quota acme --clear requests_per_second").await);
+    done(assent(&real, &format!("{line} {flags}")).await);
+    assert_eq!(targets(&real).await, (0..300).collect::<Vec<_>>());
 }

@@ -75,6 +75,7 @@ async fn a_run_is_shared_even_if_the_other_end_user_precedes_the_period() {
         desk.ok("agent", &format!("run step {run} {AGENT} --kind final-output --content '\"{reply}\"'")).await;
     }
     let all = desk.json("auditor", "payload export --user kim").await.remove(0);
+    assert_eq!(all["not_included"]["shared_runs"], serde_json::json!(["shared"]));
     let since = text(&all["entries"][0]["time"]);
     let export = desk.ok("auditor", &format!("payload export --user kim --with-runs --since {since}")).await.out;
     assert!(export.contains("RUN-reply") && !export.contains("OTHER"), "{export}");

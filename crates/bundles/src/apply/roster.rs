@@ -29,15 +29,21 @@ impl Roster {
             // A follower may lack the caller's own change. Lists cannot wait for an entry, but this query can.
             let _ = client.quotas(v1::QuotasRequest { tenant: "-".to_owned(), size_min }, deadline()).await;
         }
-        let listed = match client.all_people(request.clone(), &deadline).await {
-            Err(ClientError::Refused { code, .. }) if code.ends_with("UNIMPLEMENTED") || code == "FORBIDDEN" => {
+        let permissions = client.permissions(deadline()).await?;
+        let may_list = !["agent", "reporter", "reviewer"].iter().any(|role| permissions.has_role(role));
+        let people = if may_list { Some(client.all_people(request.clone(), &deadline).await) } else { None };
+        let listed = match people {
+            Some(Ok(people)) => people,
+            Some(Err(error)) if !matches!(&error, ClientError::Refused { code, .. } if code.ends_with("UNIMPLEMENTED")) => {
+                return Err(error);
+            }
+            _ => {
                 let principals = client.all_principals(request.clone(), &deadline).await?.into_iter();
                 principals
                     .filter(|one| request.subject.is_empty() || one.subject == request.subject)
                     .map(person)
                     .collect()
             }
-            listed => listed?,
         };
         Ok(Roster { people: listed.into_iter().map(|person| (person.subject.clone(), person)).collect() })
     }

@@ -87,6 +87,8 @@ pub struct EndUserData {
     pub items: BTreeMap<u64, Item>,
     /// Other entries that mention the end user or are in the user's runs. They may be about other people.
     pub unattributed: BTreeSet<u64>,
+    /// The user's runs that also name another end user, or one who was erased. Their other entries are not examined.
+    pub shared_runs: BTreeSet<String>,
     /// Payloads of the tenant that were erased or have expired, so that they could not be searched.
     pub unopened: u64,
     /// Memory writes under other keys that an SDK has hashed.
@@ -117,6 +119,7 @@ impl<'a> Collector<'a> {
         if let Some(is_named) = payload("end_user").map(|name| name == Some(self.end_user.as_bytes())) {
             if let Some(run) = &entry.run_id {
                 *self.runs.entry(run.to_string()).or_insert(true) &= is_named;
+                self.data.shared_runs.extend(is_named.then(|| run.to_string()));
             }
             return is_named.then_some(Attribution::Named);
         }
@@ -168,6 +171,7 @@ impl<'a> Collector<'a> {
 
     pub fn finish(self, findings: &Findings) -> EndUserData {
         let mut data = EndUserData { unopened: findings.unopened, hashed_keys: findings.hashed_keys, ..self.data };
+        data.shared_runs.retain(|run| self.runs.get(run) == Some(&false));
         data.unattributed.retain(|seq| !data.items.contains_key(seq));
         data
     }

@@ -166,7 +166,7 @@ fn print(lines: &str) -> io::Result<()> {
 }
 
 /// Resolves at SIGTERM or SIGINT. The feed then stops between two writes, which leaves no half line and no duplicate in a file.
-fn stop_signal() -> Result<oneshot::Receiver<()>, CliError> {
+pub fn stop_signal() -> Result<oneshot::Receiver<()>, CliError> {
     let listen = |kind| signal(kind).map_err(|error| CliError::Failed(format!("cannot handle signals: {error}")));
     let (mut terminate, mut interrupt) = (listen(SignalKind::terminate())?, listen(SignalKind::interrupt())?);
     let (stop, stopped) = oneshot::channel();

@@ -5,7 +5,7 @@ use clap::{Command, Parser};
 use crate::Cli;
 
 /// A command line, and the current and the former text for its `*`.
-const RENAMED: [(&str, &str, &str); 15] = [
+const RENAMED: [(&str, &str, &str); 16] = [
     ("keys genesis * k --origin o --seal-entries 1 --seal-seconds 1 --quorum 1 -o f", "--root-secret", "--root"),
     ("keys endorse * k --origin o --from 0 -o f", "--root-secret", "--root"),
     ("keys retire * k --origin o --role log --public-key p --to 1 -o f", "--root-secret", "--root"),
@@ -25,6 +25,7 @@ const RENAMED: [(&str, &str, &str); 15] = [
     ("memory quarantine n k --tenant t *", "--release", "--lift"),
     ("calls * e", "--environment", "--server"),
     ("policy * --tenant t", "list", "active"),
+    ("record --type t * u", "--end-user", "--user"),
 ];
 
 fn parsed(line: &str) -> String {

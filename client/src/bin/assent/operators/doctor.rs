@@ -30,11 +30,16 @@ pub struct DoctorArgs {
 pub async fn run(context: &Context, args: DoctorArgs) -> Result<(), CliError> {
     let client = context.client()?;
     let first = client.cluster_info(context.deadline()).await?;
-    let reads_policies = async |client: &Client| {
-        let caller = client.whoami_stale(Deadline::after(WHOAMI_TIMEOUT)).await;
-        caller.is_ok_and(|caller| ["tenant-admin", "auditor"].contains(&caller.role.as_str()))
+    let caller = if first.size > 0 { client.whoami_stale(Deadline::after(WHOAMI_TIMEOUT)).await.ok() } else { None };
+    let is_reader = match caller.as_ref().map(|caller| caller.role.as_str()) {
+        Some("tenant-admin" | "auditor") => true,
+        Some("operator") | None => false,
+        Some(role) => {
+            return Err(CliError::Failed(format!(
+                "role {role} may run no check; use an operator's, tenant admin's or auditor's credential"
+            )));
+        }
     };
-    let is_reader = first.size > 0 && reads_policies(&client).await;
     let mut rows = if is_reader { Vec::new() } else { examine_nodes(context, &client, &first, args).await? };
     if is_reader || context.picking_node("").is_some() {
         match assent_diagnosis::examine_voters(&context.reader("")?, context.deadline().remaining()).await {

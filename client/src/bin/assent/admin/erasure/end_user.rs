@@ -52,7 +52,7 @@ pub async fn run(context: &Context, args: ExportArgs) -> Result<(), CliError> {
     let value = json!({
         "end_user": args.user, "tenant": tenant, "since": args.since.map(|since| since.to_string()),
         "entries": data.items.values().map(to_json).collect::<Value>(),
-        "not_included": {"entries": unattributed, "not_opened": data.unopened, "hashed_keys": data.hashed_keys},
+        "not_included": {"entries": unattributed, "not_opened": data.unopened, "hashed_keys": data.hashed_keys, "shared_runs": data.shared_runs},
     });
     context.out().emit(&value, || {
         let since = args.since.map(|since| format!(" since {since}")).unwrap_or_default();
@@ -72,6 +72,14 @@ fn notes(data: &EndUserData, unattributed: &[String]) {
         warn(&format!(
             "note: entries that mention the end user or are in the user's runs, but may be about other people, are left out ({count}); \
              review them with `assent show`: {named}"
+        ));
+    }
+    if !data.shared_runs.is_empty() {
+        let named: Vec<&str> = data.shared_runs.iter().take(NAMED_MAX).map(String::as_str).collect();
+        warn(&format!(
+            "note: the other entries of runs with several end users are left out ({}); review them with `assent entries --run`: {}",
+            counted(data.shared_runs.len() as u64, "run"),
+            named.join(", ")
         ));
     }
     if data.unopened > 0 {

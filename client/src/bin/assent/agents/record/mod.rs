@@ -76,9 +76,16 @@ pub async fn run(context: &Context, mut args: RecordArgs) -> Result<(), CliError
     };
     let mut import =
         Import { request_id: context.request_id(), receipt_out, is_pipe, done: skip, skip, ..Import::default() };
-    match import.run(context, events).await {
+    let stopped = crate::auditors::feed::stop_signal()?;
+    let (result, is_interrupted) = tokio::select! {
+        result = import.run(context, events) => (result, false),
+        _ = stopped => (Err(CliError::Failed("interrupted; a request in flight may be recorded".to_owned())), true),
+    };
+    match result {
         Ok(()) => import.print(context, file.is_none()),
-        Err(error) if import.done == 0 || !import.has_skipped => Err(error),
+        Err(error) if import.request_id.is_empty() || !import.has_skipped || (import.done == 0 && !is_interrupted) => {
+            Err(error)
+        }
         Err(error) => Err(CliError::Partial(import.progress(&error), Box::new(error))),
     }
 }
@@ -183,7 +190,8 @@ impl Import {
 
     fn resumption(&self) -> String {
         let receipts = if self.receipt_out.is_some() { " and another --receipt-out" } else { "" };
-        format!("--skip {} --request-id {}{receipts}", self.done, self.request_id)
+        let skip = if self.done > 0 { format!("--skip {} ", self.done) } else { String::new() };
+        format!("{skip}--request-id {}{receipts}", self.request_id)
     }
 
     fn progress(&self, error: &CliError) -> String {
