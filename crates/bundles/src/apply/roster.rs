@@ -34,7 +34,8 @@ impl Roster {
         let people = if may_list { Some(client.all_people(request.clone(), &deadline).await) } else { None };
         let listed = match people {
             Some(Ok(people)) => people,
-            Some(Err(error)) if !matches!(&error, ClientError::Refused { code, .. } if code.ends_with("UNIMPLEMENTED")) => {
+            Some(Err(error)) if !matches!(&error, ClientError::Refused { code, .. } if code.ends_with("UNIMPLEMENTED")) =>
+            {
                 return Err(error);
             }
             _ => {

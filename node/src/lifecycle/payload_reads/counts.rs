@@ -139,21 +139,25 @@ impl<C: Count> Counts<C> {
 impl Counts<RefusalCount> {
     /// [`Counts::add`] within the limits of one credential and one tenant. A leaked token, even a revoked one, must not flood the ledger.
     pub(super) fn add_refusal(&mut self, mut count: RefusalCount, now: Time) -> bool {
-        let has =
-            |counts: &Self, count: &RefusalCount| counts.0.contains_key(&(count.key(), now.0 - now.0 % MINUTE_MICROS));
-        if !has(self, &count) && self.pending(&count.tenant, Some(&count.credential), METHODS_MAX) == METHODS_MAX {
+        let minute = now.0 - now.0 % MINUTE_MICROS;
+        let has = |counts: &Self, count: &RefusalCount| counts.0.contains_key(&(count.key(), minute));
+        if !has(self, &count)
+            && self.pending(&count.tenant, Some((&count.credential, minute)), METHODS_MAX) == METHODS_MAX
+        {
             "other".clone_into(&mut count.method);
         }
         (has(self, &count) || self.pending(&count.tenant, None, TENANT_REFUSALS_MAX) < TENANT_REFUSALS_MAX)
             && self.add(count, now)
     }
 
-    /// The number of counts of a tenant or of one of its credentials, up to `max`.
-    fn pending(&self, tenant: &TenantId, credential: Option<&str>, max: usize) -> usize {
+    /// The number of counts of a tenant, or of one of its credentials in one minute, up to `max`.
+    fn pending(&self, tenant: &TenantId, only: Option<(&str, u64)>, max: usize) -> usize {
+        let (credential, minute) = only.unzip();
         let first =
             (tenant.clone(), credential.unwrap_or_default().to_owned(), String::new(), AccessRefusal::PermissionDenied);
-        let keys = self.0.range((first, 0)..).map(|((key, _), _)| key);
-        keys.take_while(|key| key.0 == *tenant && credential.is_none_or(|name| key.1 == name)).take(max).count()
+        let keys = self.0.range((first, 0)..).map(|(key, _)| key);
+        let keys = keys.take_while(|(key, _)| key.0 == *tenant && credential.is_none_or(|name| key.1 == name));
+        keys.filter(|(_, at)| minute.is_none_or(|minute| *at == minute)).take(max).count()
     }
 }
 
@@ -214,6 +218,19 @@ mod tests {
         assert!(refuse("acme", 0, 0) && refuse("acme", 0, 100) && refuse("zeta", 1, 0));
         let first: Vec<_> = counts.take(None, usize::MAX).into_iter().filter(|count| count.credential == "0").collect();
         assert_eq!((first.len(), first.iter().map(|count| count.count).sum()), (METHODS_MAX + 1, 102));
+    }
+
+    #[test]
+    fn the_methods_of_the_previous_minute_do_not_count_towards_the_limit() {
+        let (mut counts, tenant) = (Counts::default(), TenantId::new("acme").unwrap());
+        let caller = Caller { tenant, subject: None, attested: false, role: Role::Agent, credential: "a".to_owned() };
+        for now in [at(50), at(65)] {
+            for method in 0..METHODS_MAX {
+                let count = RefusalCount::one(caller.clone(), method.to_string(), AccessRefusal::Unauthenticated, now);
+                assert!(counts.add_refusal(count, now));
+            }
+        }
+        assert!(counts.take(None, usize::MAX).iter().all(|count| count.method != "other"));
     }
 
     #[test]

@@ -81,11 +81,10 @@ pub async fn run(context: &Context, mut args: RecordArgs) -> Result<(), CliError
         result = import.run(context, events) => (result, false),
         _ = stopped => (Err(CliError::Failed("interrupted; a request in flight may be recorded".to_owned())), true),
     };
+    let may_have_recorded = import.done > 0 || import.is_in_doubt || is_interrupted;
     match result {
         Ok(()) => import.print(context, file.is_none()),
-        Err(error) if import.request_id.is_empty() || !import.has_skipped || (import.done == 0 && !is_interrupted) => {
-            Err(error)
-        }
+        Err(error) if import.request_id.is_empty() || !import.has_skipped || !may_have_recorded => Err(error),
         Err(error) => Err(CliError::Partial(import.progress(&error), Box::new(error))),
     }
 }
@@ -110,6 +109,8 @@ struct Import {
     is_pipe: bool,
     /// Whether the user was told the current request id.
     is_announced: bool,
+    /// Whether a request has ended with an unknown outcome.
+    is_in_doubt: bool,
     skip: u64,
     has_skipped: bool,
     /// The events that were skipped, or that the ledger has confirmed.
@@ -155,7 +156,10 @@ impl Import {
                 && self.done >= self.skip + CHUNK_EVENTS_MAX as u64
                 && !std::mem::replace(&mut self.is_announced, true)
             {
-                warn(&format!("if this is interrupted, run it again with {}", self.resumption()));
+                warn(&format!(
+                    "if this is interrupted before the next such line, run it again with {}",
+                    self.resumption()
+                ));
             }
             let request_id = self.request_id.clone();
             let request = v1::RecordEventsRequest { request_id, offset: self.done, ..chunk(&pending, chunk_max) };
@@ -167,7 +171,7 @@ impl Import {
                 }
                 // The tenant's rate is too low for this many within the deadline.
                 Err(ClientError::OutcomeUnknown { code, .. }) if code == "QUOTA_EXCEEDED" && count > 1 => {
-                    chunk_max = count / 2
+                    (chunk_max, self.is_in_doubt) = (count / 2, true);
                 }
                 Err(error) => return Err(error.into()),
             }
