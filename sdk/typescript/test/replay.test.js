@@ -13,6 +13,11 @@ before(async () => {
 });
 after(() => node.remove());
 
+async function client(subject, role) {
+  await node.assent("principal", "register", subject, "--tenant", "acme");
+  return node.client({ tokenFile: await node.issue(subject, role, "--subject", subject) });
+}
+
 class Busy extends Error {
   constructor(retryAfter) {
     super(`busy for ${retryAfter}`);
@@ -182,10 +187,6 @@ test("memory, retrieval and sent messages are replayed with their options", asyn
 });
 
 test("a delegated capability is used and revoked, and a reporter signals", async () => {
-  const client = async (subject, role) => {
-    await node.assent("principal", "register", subject, "--tenant", "acme");
-    return node.client({ tokenFile: await node.issue(subject, role, "--subject", subject) });
-  };
   const [helper, outcomes] = [await client("helper", "agent"), []];
   helper.onOutcome(({ name, status, output }) => outcomes.push([name, status, output]));
   const delegate = () => assent.leases.delegate("helper", "notes", ["read"], { calls: 5, seconds: 60 });
