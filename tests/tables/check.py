@@ -7,6 +7,7 @@ import tempfile
 from pathlib import Path
 
 import duckdb
+import pyarrow.csv
 import pyarrow.json
 from local_cluster import DevNode
 
@@ -14,16 +15,17 @@ from local_cluster import DevNode
 EVENTS = 25_000
 POLICY = "form: short\ntools: [{name: pay}, {name: mail}]\nrules: [{tool: pay, decision: allow}, {tool: mail, decision: escalate}]"
 LISTINGS = {
-    "feed": "feed --all-tenants --once",
-    "entries": "entries --flat",
-    "events": "--json entries --tenant acme --type assent.application.event",
-    "calls": "--token-file admin.token --json calls --tenant acme",
+    "feed.jsonl": "feed --all-tenants --once --flat",
+    "entries.jsonl": "entries --flat",
+    "calls.csv": "--token-file admin.token calls --tenant acme --limit 0 --format csv --arguments",
 }
 
 
 def read(path):
-    lines = len(path.read_bytes().splitlines())
-    counts = [pyarrow.json.read_json(path).num_rows, len(duckdb.sql(f"from '{path}'").fetchall())]
+    is_csv = path.suffix == ".csv"
+    lines = len(path.read_bytes().splitlines()) - is_csv
+    table = pyarrow.csv.read_csv(path) if is_csv else pyarrow.json.read_json(path)
+    counts = [table.num_rows, len(duckdb.sql(f"from '{path}'").fetchall())]
     assert lines > 0 and counts == [lines, lines], (path, lines, counts)
     print(f"{path.name}: {lines} rows")
 
@@ -48,7 +50,7 @@ def main(programs, samples):
     with tempfile.TemporaryDirectory() as directory, DevNode(Path(directory), programs) as node:
         fill(node)
         for name, words in LISTINGS.items():
-            with (path := node.folder / f"{name}.jsonl").open("wb") as file:
+            with (path := node.folder / name).open("wb") as file:
                 command = [programs / "assent", "--config", node.config, *words.split()]
                 subprocess.run(command, stdout=file, cwd=node.folder, check=True, timeout=300)
             read(path)

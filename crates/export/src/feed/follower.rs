@@ -160,6 +160,9 @@ impl Follower<'_> {
         let malformed = |error: serde_json::Error| FeedError::Malformed(entry.seq.0, error.to_string());
         let mut event = Event::new(entry, mark, previous_seq, &contents, &code_name).map_err(malformed)?;
         while event.line().len() > self.options.event_bytes_max && event.shrink() {}
+        if self.options.is_flat {
+            event.flatten();
+        }
         Ok(event)
     }
 

@@ -44,6 +44,8 @@ pub struct Options {
     pub skips_rejected: bool,
     /// Whether the feed ends when it has caught up.
     pub once: bool,
+    /// Whether lines have fixed columns and the OCSF event as text. Only for standard output and files.
+    pub is_flat: bool,
 }
 
 /// The program that runs a feed.

@@ -109,6 +109,18 @@ impl Event {
         &self.line
     }
 
+    /// Changes the line to fixed columns and the event as text. DuckDB refuses a field that it did not see in the first rows.
+    pub fn flatten(&mut self) {
+        let text = |pointer| self.text(pointer).unwrap_or_default();
+        let row = json!({
+            "seq": self.value.pointer("/metadata/sequence"), "leaf_hash": text("/metadata/uid"),
+            "time": text("/metadata/original_time"), "tenant": text("/metadata/tenant_uid"), "type": text("/metadata/event_code"),
+            "actor": text("/actor/user/name"), "operation": text("/api/operation"), "action": text("/action"),
+            "severity": text("/severity"), "message": text("/message"), "event": self.line,
+        });
+        self.line = row.to_string();
+    }
+
     /// The string at a JSON pointer.
     pub fn text(&self, pointer: &str) -> Option<&str> {
         self.value.pointer(pointer)?.as_str()

@@ -61,6 +61,9 @@ pub struct FeedArgs {
     /// Append JSON lines to this file [default: standard output]
     #[arg(long, value_name = "FILE", help_heading = "Destination")]
     file: Option<PathBuf>,
+    /// Write the same columns for every type and the event as text, for data tools
+    #[arg(long, conflicts_with = "receiver", help_heading = "Destination")]
+    flat: bool,
     /// Send logs to this OTLP/HTTP receiver, such as https://collector:4318
     #[arg(long, value_name = "URL", help_heading = "Destination")]
     otlp: Option<String>,
@@ -103,7 +106,7 @@ pub async fn run(context: &Context, args: FeedArgs) -> Result<(), CliError> {
     (options.start.seq, options.start.time) = (args.from, args.since);
     (options.state, options.metrics, options.timeout) = (args.state, args.metrics, context.deadline().remaining());
     (options.with_payloads, options.event_bytes_max) = (args.payloads, args.max_event_bytes as usize);
-    (options.skips_rejected, options.once) = (args.skip_rejected, args.once);
+    (options.skips_rejected, options.once, options.is_flat) = (args.skip_rejected, args.once, args.flat);
     if args.receiver_ca.is_some() && args.otlp.iter().chain(&args.hec).any(|url| url.starts_with("http:")) {
         return Err(CliError::Usage("--receiver-ca needs a URL that starts with https://".to_owned()));
     }

@@ -57,6 +57,16 @@ fn every_entry_type_has_a_mapping() {
 }
 
 #[test]
+fn a_flat_line_has_only_scalars_and_the_whole_event() {
+    let mut event = event(kind::APPLICATION_EVENT, json!({"type": "login"}), &[Content::Erased]);
+    let line = event.line().to_owned();
+    event.flatten();
+    let row = parsed(&event);
+    assert_eq!((&row["event"], &row["seq"], &row["tenant"]), (&json!(line), &json!(42), &json!("acme")));
+    assert!(row.as_object().unwrap().values().all(|value| value.is_string() || value.is_number()));
+}
+
+#[test]
 fn each_path_has_one_type_in_all_events() {
     fn note(value: &Value, path: String, types: &mut BTreeMap<String, Discriminant<Value>>) {
         assert_eq!(*types.entry(path.clone()).or_insert(discriminant(value)), discriminant(value), "{path}");
