@@ -1,8 +1,9 @@
 //! `assent feed`: delivers the ledger's entries to a SIEM as OCSF events, at least once.
 
 use std::error::Error;
-use std::io::{self, Write};
-use std::path::PathBuf;
+use std::fs::File;
+use std::io::{self, BufReader, Write};
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use assent_calls::kind;
@@ -95,8 +96,23 @@ fn type_pattern(pattern: &str) -> Result<String, String> {
     is_known.then(|| pattern.to_owned()).ok_or_else(unknown)
 }
 
+/// Whether the file begins with a flat line, if it begins with an event.
+fn is_flat(path: &Path) -> Option<bool> {
+    let file = path.is_file().then(|| File::open(path).ok())??;
+    let first: serde_json::Value =
+        serde_json::Deserializer::from_reader(BufReader::new(file)).into_iter().next()?.ok()?;
+    Some(first.get("event").is_some())
+}
+
 /// Runs a feed.
 pub async fn run(context: &Context, args: FeedArgs) -> Result<(), CliError> {
+    // No data tool reads a file that has both forms.
+    if args.file.as_deref().and_then(is_flat) == Some(!args.flat) {
+        let how = if args.flat { "without" } else { "with" };
+        return Err(CliError::Usage(format!(
+            "the file was written {how} --flat; continue that way, or use another file"
+        )));
+    }
     let no_tenant = |_| CliError::Usage("give --tenant or --all-tenants".to_owned());
     let tenant = (!args.all_tenants).then(|| context.tenant(args.tenant.unwrap_or_default()).map_err(no_tenant));
     let mut options = Options::default();
@@ -184,4 +200,20 @@ pub fn stop_signal() -> Result<oneshot::Receiver<()>, CliError> {
         std::process::exit(1);
     });
     Ok(stopped)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_line_gives_the_form_of_a_file() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("feed");
+        assert_eq!(is_flat(&path), None);
+        for (text, form) in [("", None), ("{\"event\":\"\"}\n{\"ha", Some(true)), ("{\"time\":1}\n", Some(false))] {
+            std::fs::write(&path, text).unwrap();
+            assert_eq!(is_flat(&path), form);
+        }
+    }
 }
