@@ -100,6 +100,8 @@ def test_the_sdk_exchanges_and_renews(pods):
     until = time.monotonic() + 60
     while {"name": "serial", "value": "2"} not in exchanges(pods)[-1]["claims"]:
         assert ping() == "pong" and time.monotonic() < until
+        # Without a pause, a fast machine reaches the limit on repeated calls first.
+        time.sleep(0.25)
 
 
 def issue_svid(folder, key):
