@@ -1,5 +1,6 @@
 //! The gateway's configuration as plain data. Relative paths are relative to the directory of its file.
 
+pub mod mcp;
 pub mod sql;
 pub mod tools;
 
@@ -12,7 +13,8 @@ use serde::Deserialize;
 
 use crate::address::{Networks, is_loopback};
 use crate::error::GatewayError;
-use tools::{McpSettings, ToolSettings};
+use mcp::McpSettings;
+use tools::ToolSettings;
 
 /// Longest value of any setting in seconds: a day.
 const SECONDS_MAX: u64 = 24 * 3_600;

@@ -20,7 +20,7 @@ use super::reply::Reply;
 use crate::arguments::Arguments;
 use crate::callers::Caller;
 use crate::config::Config;
-use crate::config::tools::{McpSettings, Runs};
+use crate::config::mcp::{McpSettings, Runs};
 use crate::error::{Failure, GatewayError};
 use crate::large::LargeQueue;
 use crate::secrets::Secrets;
