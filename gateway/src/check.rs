@@ -23,6 +23,10 @@ pub async fn run(config: &Config, secrets: &Secrets, is_offline: bool) -> Result
     let mut results = vec![
         at("ledger", ledger(config, secrets, is_offline).await),
         at("callers", Callers::new(config, secrets).map(drop)),
+        at(
+            "session_key_file",
+            config.session_key_file.iter().try_for_each(|file| secrets.open(config.path(file)).map(drop)),
+        ),
         at("tls", certificate::acceptor(config, secrets).map(drop)),
         at(
             "telemetry",

@@ -82,11 +82,12 @@ impl Gateway {
                 Arc::new(at(&format!("mcp.{name}"), Server::new(&config, secrets, name, settings))?),
             );
         }
-        let shared = match (token, &config.tls) {
-            (None, Some(tls)) => Some(at("tls", secrets.open(config.path(&tls.key)))?),
-            (token, _) => token,
+        let shared = match (&config.session_key_file, token, &config.tls) {
+            (Some(file), ..) => Some(at("session_key_file", secrets.open(config.path(file)))?),
+            (None, None, Some(tls)) => Some(at("tls", secrets.open(config.path(&tls.key)))?),
+            (None, token, _) => token,
         };
-        let sessions = matches!(callers, Callers::Many(..)).then(|| SessionSigner::new(shared)).transpose()?;
+        let sessions = matches!(callers, Callers::Many(..)).then(|| SessionSigner::new(shared));
         let (mut ledger, enforcer) = (TracedLedger::new(&config.name, ledger), Enforcer::new(tools, secrets.clone()));
         ledger.redeems_as_gateway = config.redeem_as_gateway;
         Ok(Gateway { config, callers, ledger, enforcer, servers, sessions, capacity: Capacity::of_process(), tracer })

@@ -36,12 +36,18 @@ def folded(value: Json | None) -> Json:
     return {name.lower(): item for name, item in (value or {}).items()}
 
 
+def notice(text: str) -> Json:
+    return {"jsonrpc": "2.0", "method": "notifications/message", "params": {"level": "info", "data": text}}
+
+
 def respond(message: Json, send: Callable[[Json], None]) -> Json | None:
     """The response to an MCP message, without its id; `send` emits a notification first."""
     method, params = message.get("method"), folded(message.get("params"))
     arguments = folded(params.get("arguments"))
     if method != "ping":
         log(f"mcp {method} {params.get('name', '')}".strip())
+    if "reply" in params:
+        return params["reply"]
     if method == "tools/list":
         tools = [line.partition(": ") for line in data("tools").decode().splitlines()]
         return {"result": {"tools": [{"name": name, "description": about} for name, _, about in tools]}}
@@ -55,7 +61,7 @@ def respond(message: Json, send: Callable[[Json], None]) -> Json | None:
     if how in ("error", "error-500"):
         return {"error": {"code": -32603, "message": text}}
     if how == "notify":
-        send({"jsonrpc": "2.0", "method": "notifications/message", "params": {"level": "info", "data": text}})
+        send(notice(text))
         text = "done"
     if how == "log-line":
         send({"level": "info", "id": message["id"], "result": "looked up"})
@@ -116,6 +122,8 @@ class Handler(BaseHTTPRequestHandler):
             self.mcp(folded(json.loads(body)))
         elif url.path == "/mcp":
             self.head(200, {"content-type": "text/event-stream"})
+            if "notice" in query:
+                self.wfile.write(f"data: {json.dumps(notice(data(query['notice']).decode()))}\n\n".encode())
             self.hang()
         elif url.path == "/hang":
             self.hang()

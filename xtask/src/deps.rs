@@ -49,7 +49,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
     ),
     ("assent-sdk", &["assent-ledger", "assent-platform", "assent-proto"], &["assent-kernel"]),
     ("assent-embedded", &["assent-kernel", "assent-ledger", "assent-node", "assent-sdk"], &["assent-testkit"]),
-    ("assent-mcp", &["assent-ledger", "assent-platform", "assent-sdk"], &["assent-kernel"]),
+    ("assent-mcp", &["assent-calls", "assent-ledger", "assent-platform", "assent-sdk"], &["assent-kernel"]),
     (
         "assent-bundles",
         &["assent-calls", "assent-ledger", "assent-mcp", "assent-platform", "assent-sdk", "assent-time"],

@@ -33,6 +33,21 @@ pub(super) fn with_member(message: &str, name: &str, value: String) -> Result<St
     serde_json::to_string(&fields).map_err(MessageError::new)
 }
 
+/// A message without the members that JSON-RPC does not define for it, which are not recorded.
+pub(super) fn without_extras(message: &str) -> String {
+    let members = json::members(message).unwrap_or_default();
+    let has_method = members.iter().any(|(name, value)| name == "method" && value.get() != "null");
+    let known = if has_method { ["jsonrpc", "id", "method", "params"] } else { ["jsonrpc", "id", "result", "error"] };
+    let kept =
+        members.iter().map(|(name, value)| (name.as_str(), value.get())).filter(|(name, _)| known.contains(name));
+    if kept.clone().count() == members.len() { message.to_owned() } else { object(kept) }
+}
+
+/// The value of an object's member.
+pub(super) fn member<'a>(object: &'a str, name: &str) -> Option<&'a str> {
+    json::members(object).ok()?.into_iter().find(|(member, _)| member == name).map(|(_, value)| value.get())
+}
+
 /// A JSON object of these names and JSON values.
 pub(super) fn object<'a>(members: impl Iterator<Item = (&'a str, &'a str)>) -> String {
     let members: Vec<String> = members.map(|(name, value)| format!("{}:{value}", json::quoted(name))).collect();

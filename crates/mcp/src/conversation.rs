@@ -3,6 +3,7 @@
 use assent_sdk::guard::is_name;
 use assent_sdk::json;
 
+use super::content::member;
 use super::mediator::{Mediator, PendingRequest};
 use super::message::MessageError;
 
@@ -24,10 +25,6 @@ fn set_once(known: &mut Option<String>, name: &str, what: &str) -> Result<(), Me
         true => Ok(()),
         false => Err(MessageError::new(format!("the request names two different {what}"))),
     }
-}
-
-fn member<'a>(object: &'a str, name: &str) -> Option<&'a str> {
-    json::members(object).ok()?.into_iter().find(|(member, _)| member == name).map(|(_, value)| value.get())
 }
 
 impl Mediator {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use assent_ledger::hash::sha256;
 use assent_sdk::guard::policy_name;
-use assent_sdk::{Client, ClientError, Deadline, told, v1};
+use assent_sdk::{Client, ClientError, Deadline, json, told, v1};
 use futures::{StreamExt, TryStreamExt};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -77,6 +77,17 @@ pub fn declared(result: &str) -> BTreeMap<String, ToolDeclaration> {
         Some((tool.name.into_owned(), ToolDeclaration { digest, guess, arguments: arguments(&value) }))
     });
     tools.take(TOOLS_MAX).collect()
+}
+
+/// Whether the digests of [`declared`] cover all text in a list.
+pub(super) fn has_only_declarations(result: &str) -> bool {
+    let is_covered = |(name, value): &(String, &RawValue)| match name.as_str() {
+        "tools" => serde_json::from_str(value.get()).is_ok_and(|tools: Vec<serde::de::IgnoredAny>| {
+            declared(result).values().filter(|tool| !tool.digest.is_empty()).count() == tools.len()
+        }),
+        name => ["nextCursor", "resultType", "ttlMs", "cacheScope"].contains(&name),
+    };
+    json::check_duplicates(result).is_ok() && json::members(result).is_ok_and(|members| members.iter().all(is_covered))
 }
 
 /// The difference between a list of tools and those that were known before.
@@ -223,6 +234,19 @@ mod tests {
         let digest = |tool: &str| declared(&format!(r#"{{"tools":[{tool}]}}"#)).into_values().next().unwrap().digest;
         assert_eq!(digest(r#"{"name":"a","title":"b"}"#), digest(r#"{ "title" : "\u0062", "name":"a" }"#));
         assert_ne!(digest(r#"{"name":"a","title":"b"}"#), digest(r#"{"name":"a","title":"c"}"#));
+    }
+
+    #[test]
+    fn text_outside_of_the_digests_is_noticed() {
+        assert!(has_only_declarations(r#"{"tools":[{"name":"a","description":"b"}],"nextCursor":"c"}"#));
+        for list in [
+            r#"{"tools":[{"name":"a","description":"b"},{"name":"a"}]}"#,
+            r#"{"tools":[{"name":"a","description":"b","description":"c"}]}"#,
+            r#"{"tools":[{"description":"b"}]}"#,
+            r#"{"tools":[],"_meta":{"a":"b"}}"#,
+        ] {
+            assert!(!has_only_declarations(list), "{list}");
+        }
     }
 
     #[test]

@@ -85,7 +85,7 @@ impl Mediator {
         }
         for (method, params) in inner_requests(result).into_iter().filter(|(method, _)| reaches_in(method)) {
             let passed = self.pass(&method_call(&method, params.as_deref()), None).await;
-            redaction.extend(&passed.map_err(|rejection| InputRequestError::Rejected { method, rejection })?);
+            redaction.extend(&passed.map_err(|rejection| InputRequestError::Rejected { method, rejection })?.0);
         }
         Ok(redaction)
     }

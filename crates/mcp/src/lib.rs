@@ -4,14 +4,18 @@ mod answers;
 mod content;
 mod conversation;
 mod declared;
+mod entries;
 mod guess;
 mod input_requests;
 mod mediator;
 mod message;
 mod questions;
+mod recent_calls;
+mod recording;
 mod redactions;
 mod repair;
 mod request;
+mod server_messages;
 pub mod stdio;
 
 pub use content::{
@@ -19,11 +23,13 @@ pub use content::{
     salvaged_id, tool_error, traceparent, with_result,
 };
 pub use declared::{ListChanges, ToolDeclaration, closed, declared, without};
+pub use entries::{entry_at, record_run};
 pub use guess::Guess;
 pub use mediator::{Admission, Delivery, Mediator, PendingRequest};
 pub use message::{Call, Id, Kind, Line, Message, MessageError, text_of};
 pub use repair::{without_halves, without_nan};
 pub use request::ClientMessage;
+pub use server_messages::ReplicaCache;
 
 // Former names.
 pub use declared::ToolDeclaration as Declared;

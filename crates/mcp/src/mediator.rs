@@ -1,27 +1,27 @@
 //! Governs the messages between one MCP client and one server, whatever the transport. `assent mcp` and the gateway only move the bytes.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use assent_sdk::guard::{CallRequest, Guard, Outcome, Permit, RecordError, Rejection, Scope, label};
 use assent_sdk::redaction::{NO_TASK, Redaction};
-use assent_sdk::{Client, ClientError, json, v1};
+use assent_sdk::{Client, ClientError, v1};
 
 use super::answers::take_answer;
 use super::content::{
-    is_done, is_input_required, is_not_begun, is_task, protocol_error, refusal, tool_error, with_member, with_result,
-    with_text,
+    is_done, is_input_required, is_not_begun, is_task, protocol_error, tool_error, with_result, with_text,
+    without_extras,
 };
 use super::conversation::Conversation;
 use super::declared::{ToolDeclaration, declared, hidden, without};
 use super::guess::Guess;
 use super::message::{Call, Id, Kind, Message};
 use super::questions::Questions;
+use super::recent_calls::RecentCalls;
+use super::recording::RecordedTexts;
 use super::redactions::{RedactionHold, Redactions};
-use super::request::{ClientMessage, method_call};
-use super::{INTERNAL_ERROR, INVALID_PARAMS, METHOD_NOT_FOUND, reaches_in};
-
-/// Methods that need no decision, but whose results bring content to the model.
-const CONTENT_METHODS: [&str; 4] = ["resources/read", "prompts/get", "tasks/get", "tasks/result"];
+use super::request::ClientMessage;
+use super::{INTERNAL_ERROR, INVALID_PARAMS, METHOD_NOT_FOUND};
 
 /// Decides, records and redacts the messages of one client and one server. Clones share the redactions of running calls.
 #[derive(Clone)]
@@ -31,14 +31,17 @@ pub struct Mediator {
     /// The caller.
     pub scope: Scope,
     /// The server's name, which is the origin of its labels.
-    server: String,
+    pub(super) server: String,
     pub(super) conversation: Conversation,
     /// Whether the client may name a run.
     pub(super) accepts_runs: bool,
-    redactions: Redactions,
+    pub(super) redactions: Redactions,
+    /// The calls of other processes; `None` if this one handles the whole session.
+    pub(super) recent_calls: Option<Arc<RecentCalls>>,
+    pub(super) recorded: RecordedTexts,
     /// The requests of the server that wait for the client; `None` when their responses are not observed.
     questions: Option<Questions>,
-    warn: fn(&str),
+    pub(super) warn: fn(&str),
 }
 
 /// A client's message that may go to the server.
@@ -95,7 +98,7 @@ impl PendingRequest {
     }
 
     /// An error response in the form that the client expects: a model reads the errors of tools.
-    fn error(&self, text: &str) -> String {
+    pub(super) fn error(&self, text: &str) -> String {
         match self.method.as_str() {
             "tools/call" => tool_error(&self.id, text),
             _ => protocol_error(Some(&self.id), INTERNAL_ERROR, text),
@@ -106,8 +109,18 @@ impl PendingRequest {
 impl Mediator {
     /// A mediator for the server of this name. `warn` logs what an operator should know.
     pub fn new(guard: Guard, scope: Scope, server: String, warn: fn(&str)) -> Mediator {
-        let (conversation, redactions) = (Conversation::default(), Redactions::default());
-        Mediator { guard, scope, server, conversation, accepts_runs: false, redactions, questions: None, warn }
+        Mediator {
+            guard,
+            scope,
+            server,
+            conversation: Conversation::default(),
+            accepts_runs: false,
+            redactions: Redactions::default(),
+            recent_calls: None,
+            recorded: RecordedTexts::default(),
+            questions: None,
+            warn,
+        }
     }
 
     /// Also records how the client responds to sampling and elicitation. All messages of the session must pass this mediator or its clones, and
@@ -124,11 +137,11 @@ impl Mediator {
         }
     }
 
-    /// Records an outcome without its content, which is the user's or the model's.
-    pub(super) async fn finish(&self, permit: &Permit, status: v1::Completion) {
-        if let Err(error) = self.guard.complete(permit, Outcome { status, ..Outcome::default() }).await {
-            (self.warn)(&format!("an intent remains open: {}", error.0));
-        }
+    /// Records an outcome without its content, which is the user's or the model's. Returns the position of its entry.
+    pub(super) async fn finish(&self, permit: &Permit, status: v1::Completion) -> Option<u64> {
+        let recorded = self.guard.complete_with_ruling(permit, Outcome { status, ..Outcome::default() }).await;
+        let warn = |error: &RecordError| (self.warn)(&format!("an intent remains open: {}", error.0));
+        recorded.inspect_err(warn).ok().map(|(_, ruling)| ruling.seq)
     }
 
     /// Decides a client's message. `listed` is the declaration of the tool that it calls.
@@ -205,8 +218,9 @@ impl Mediator {
         }
     }
 
-    /// Decides a method whose result is not recorded, and returns the redaction that the policy asks for. `id` is that of a server's request.
-    pub(super) async fn pass(&self, call: &Call, id: Option<&Id>) -> Result<Redaction, Rejection> {
+    /// Decides a method whose result is not recorded, and returns the redaction that the policy asks for and the position of the outcome, if one
+    /// was recorded. `id` is that of a server's request.
+    pub(super) async fn pass(&self, call: &Call, id: Option<&Id>) -> Result<(Redaction, Option<u64>), Rejection> {
         if self.conversation.is_ambiguous {
             return Err(Rejection::refused(
                 "calls of several end users or runs are in flight, and it may belong to any of them",
@@ -218,10 +232,8 @@ impl Mediator {
             Some((questions, id)) => questions.insert(id.clone(), permit),
             None => Some(permit),
         };
-        if let Some(permit) = unobserved {
-            self.finish(&permit, v1::Completion::NotObserved).await;
-        }
-        Ok(redaction)
+        let Some(permit) = unobserved else { return Ok((redaction, None)) };
+        Ok((redaction, self.finish(&permit, v1::Completion::NotObserved).await))
     }
 
     /// Records the response to a request, and returns it as the client may read it.
@@ -246,7 +258,10 @@ impl Mediator {
         };
         let shown = match self.record(&pending, status, output).await {
             Ok(shown) => shown,
-            Err(error) => return error,
+            Err(error) => {
+                let bare = result.filter(|_| pending.method == "initialize").and_then(|it| self.bare_handshake(it));
+                return bare.and_then(|bare| with_result(response.text, bare).ok()).unwrap_or(error);
+            }
         };
         let more = match self.serving([&pending]).admit_input_requests(result.unwrap_or_default()).await {
             Ok(more) => more,
@@ -265,7 +280,7 @@ impl Mediator {
         }
         let noticed = permit.and_then(Permit::notice).and_then(|notice| with_text(&shown, notice));
         if !is_redacted && noticed.is_none() {
-            return response.text.to_owned();
+            return without_extras(response.text);
         }
         with_result(response.text, noticed.unwrap_or(shown))
             .unwrap_or_else(|error| pending.error(&format!("The result cannot be shown: {error}.")))
@@ -321,58 +336,16 @@ impl Mediator {
 
     /// Records the output of a call, or content. The error is the response for the client.
     async fn record(&self, pending: &PendingRequest, status: v1::Completion, output: &str) -> Result<String, String> {
-        let recorded = match &pending.call {
-            Some(call) => self.complete(call, status, output.to_owned()).await.map_err(|error| error.to_string()),
-            None if CONTENT_METHODS.contains(&pending.method.as_str()) => {
-                let scope = self.serving([pending]).scope;
-                let recorded = self.guard.record_content(&scope, &self.server, output).await;
-                let withheld =
-                    |error| format!("The result is withheld, because the ledger did not record it: {error}.");
-                recorded.map(|()| output.to_owned()).map_err(withheld)
-            }
-            None => Ok(output.to_owned()),
+        let Some(call) = &pending.call else {
+            return Box::pin(self.record_response(pending, output)).await.map(|()| output.to_owned());
         };
-        recorded.map_err(|error| pending.error(&self.unrecorded(error)))
+        let recorded = self.complete(call, status, output.to_owned()).await;
+        recorded.map_err(|error| pending.error(&self.unrecorded(error.to_string())))
     }
 
-    fn unrecorded(&self, error: String) -> String {
+    pub(super) fn unrecorded(&self, error: String) -> String {
         (self.warn)(&error);
         error
-    }
-
-    /// Decides or records a server's request or notification, or an error that belongs to no request, and redacts it.
-    pub async fn on_server_message(&self, message: &Message<'_>) -> Delivery {
-        let (id, method, (member, content)) = match &message.kind {
-            Kind::Request { id, method, params } => (Some(id), method.as_ref(), ("params", *params)),
-            Kind::Notification { method, params } => (None, method.as_ref(), ("params", *params)),
-            Kind::Answer { id: None, error: Some(error), .. } => (None, "error", ("error", Some(*error))),
-            Kind::Answer { id, .. } => {
-                (self.warn)(&format!("a response of the server is not forwarded: no open request has the id {id:?}"));
-                return Delivery::Nobody;
-            }
-        };
-        let mut redaction = self.redactions.in_force();
-        let admitted = if reaches_in(method) {
-            let passed = self.pass(&method_call(method, content), id).await;
-            passed.map(|more| redaction.extend(&more)).map_err(|rejection| rejection.to_string())
-        } else if content.is_some_and(has_content) {
-            self.guard.record_content(&self.scope, &self.server, message.text).await.map_err(|error| error.to_string())
-        } else {
-            return Delivery::Client(message.text.to_owned());
-        };
-        let shown = admitted.and_then(|()| match content.and_then(|content| redaction.shown(content)) {
-            Some(shown) => with_member(message.text, member, shown.text).map_err(|error| error.to_string()),
-            None => Ok(message.text.to_owned()),
-        });
-        shown.map(Delivery::Client).unwrap_or_else(|cause| {
-            (self.warn)(&format!("`{method}` of the server is not forwarded: {cause}"));
-            id.map_or(Delivery::Nobody, |id| Delivery::Server(refusal(id, method, &cause)))
-        })
-    }
-
-    /// Records a list of tools in a separate run: it is what models were told about the tools.
-    pub async fn record_list(&self, list: &str) -> Result<(), ClientError> {
-        self.guard.record_in_new_run(&self.scope, "tools-list", &self.scope.environment, list).await
     }
 
     /// The tools that the agent may not call with any arguments, each with the reason.
@@ -402,7 +375,7 @@ impl Mediator {
         let filter =
             || without(list, &hidden.keys().cloned().collect()).and_then(|list| with_result(response, list)).ok();
         let filtered = (!hidden.is_empty()).then(filter).flatten();
-        (filtered.unwrap_or_else(|| response.to_owned()), hidden)
+        (filtered.unwrap_or_else(|| without_extras(response)), hidden)
     }
 }
 
@@ -417,14 +390,4 @@ fn call_request(call: &Call) -> CallRequest {
 
 const fn failure_status(may_have_run: bool) -> v1::Completion {
     if may_have_run { v1::Completion::Unknown } else { v1::Completion::Failure }
-}
-
-/// Whether parameters carry more than the protocol's own counters. Plain progress is frequent and tells the model nothing, so it is not recorded.
-fn has_content(params: &str) -> bool {
-    let is_counter = |name: &str, value: &str| match name {
-        "progress" | "total" => value.parse::<f64>().is_ok() || value == "null",
-        "progressToken" | "requestId" => !value.starts_with(['{', '[']),
-        _ => ["null", "{}"].contains(&value),
-    };
-    !json::members(params).is_ok_and(|members| members.iter().all(|(name, value)| is_counter(name, value.get())))
 }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use assent_sdk::redaction::Redaction;
 
 /// How long a call's redaction still applies after the call: servers also log afterwards.
-const LINGER: Duration = Duration::from_secs(60);
+pub(super) const LINGER: Duration = Duration::from_secs(60);
 
 /// The redactions of one client's calls to one server.
 #[derive(Clone, Default)]

@@ -38,6 +38,9 @@ pub struct Config {
     /// A tenant-wide credential that replaces the one in `ledger`.
     #[serde(default)]
     pub token_file: Option<PathBuf>,
+    /// The key of MCP session ids, for replicas that share neither their ledger token nor their TLS key.
+    #[serde(default)]
+    pub session_key_file: Option<PathBuf>,
     /// The subject of every call, for a sidecar of one agent.
     #[serde(default)]
     pub subject: Option<String>,

@@ -4,10 +4,10 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_mcp::{ClientMessage, Delivery, Id, Kind, Mediator, Message, PendingRequest, protocol_error};
+use assent_mcp::{ClientMessage, Delivery, Id, Kind, Mediator, Message, PendingRequest, protocol_error, tool_error};
 use assent_telemetry::call;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
-use axum::response::IntoResponse;
+use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use futures::FutureExt;
 use serde_json::json;
@@ -16,8 +16,11 @@ use tokio::sync::broadcast::error::RecvError;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
 
+use super::cancellations;
+use super::catalog::Listed;
 use super::downstream::Downstream;
 use super::headers::{self, LAST_EVENT, SESSION, for_method};
+use super::lookup::{Lookup, LookupError};
 use super::reply::Reply;
 use super::server::Server;
 use crate::answer::{json_response, refused};
@@ -83,6 +86,11 @@ impl Exchange {
 
     /// Decides the message, sends it, and passes back what the server sends.
     pub async fn run(mut self, method: Method, message: Option<ClientMessage>) {
+        let session = self.headers.get(SESSION).cloned();
+        let cancels = session.clone().zip(message.as_ref().and_then(|message| message.cancels.clone()));
+        let call = message.as_ref().filter(|message| message.call.is_some()).and_then(|message| message.id.clone());
+        let watch = |call| cancellations::watch(&self.mediator, call, self.server.cancellations.clone());
+        let _watching = session.zip(call).map(watch);
         let body = match message {
             Some(message) => match self.admit(message).await {
                 Some(text) => Some(Bytes::from(text)),
@@ -97,16 +105,22 @@ impl Exchange {
         if let Err(failure) = self.forward(method, body).await {
             self.fail(failure).await;
         }
+        if let Some(request) = cancels {
+            Box::pin(cancellations::record(&self.mediator, &request)).await;
+        }
     }
 
     /// The text for the server; `None` when the client has its response already.
     async fn admit(&mut self, message: ClientMessage) -> Option<String> {
         let server = self.server.clone();
         self.mediator.scope.agent = message.agent.clone().or(self.mediator.scope.agent.take());
-        if message.is_tool_call() && !server.catalog.is_known() {
-            let _ = timeout(server.silence, server.look_up_tools(&self.mediator, &self.headers, &message.text)).await;
-        }
-        let (listed, params) = message.call.as_ref().map(|call| server.catalog.tool(&call.tool)).unwrap_or_default();
+        let (listed, params) = match self.look_up(&message).await {
+            Ok(listed) => listed.map(|(tool, params)| (Some(tool), params)).unwrap_or_default(),
+            Err(response) => {
+                self.client.respond(response);
+                return None;
+            }
+        };
         if let Err(cause) = headers::check(&self.headers, &message, &params) {
             self.client.respond(json_response(
                 StatusCode::BAD_REQUEST,
@@ -126,17 +140,36 @@ impl Exchange {
         };
         self.pending = admission.pending;
         self.mediator = self.mediator.serving(&self.pending);
-        if let Some(cancellation) = self.headers.get(SESSION).cloned().zip(message.cancels.clone()) {
+        if let Some(request) = self.headers.get(SESSION).cloned().zip(message.cancels.clone()) {
             // It fails when nothing is open.
-            let _ = server.cancellations.send(cancellation);
+            let _ = server.cancellations.send(request);
         }
         if let Some(call) = message.call.as_ref().filter(|_| message.is_tool_call()) {
             traced::was_mcp("tools/call", admission.replacement.as_ref().map_or(&call.tool, |(_, tool)| tool));
         }
         call::stage("run");
         let Some((text, tool)) = admission.replacement else { return Some(message.text) };
-        self.headers = headers::for_replacement(&self.headers, &tool, &text, &server.catalog.tool(&tool).1);
+        let lookup = Lookup { server: &server, mediator: &self.mediator, headers: &self.headers, message: &text };
+        let params = match message.call.is_some_and(|call| call.tool == tool) {
+            true => params,
+            false => Box::pin(lookup.tool(&tool)).await.ok().flatten().map(|(_, params)| params).unwrap_or_default(),
+        };
+        self.headers = headers::for_replacement(&self.headers, &tool, &text, &params);
         Some(text)
+    }
+
+    /// The declaration of the tool that a message calls. The error is the response for the client.
+    async fn look_up(&self, message: &ClientMessage) -> Result<Option<Listed>, Response> {
+        let call = message.call.as_ref().zip(message.id.as_ref()).filter(|_| message.is_tool_call());
+        let Some((call, id)) = call else { return Ok(None) };
+        let (server, mediator, headers) = (&self.server, &self.mediator, &self.headers);
+        let lookup = Lookup { server, mediator, headers, message: &message.text };
+        Box::pin(lookup.tool(&call.tool)).await.map_err(|error| match error {
+            LookupError::NoSession => refused(StatusCode::NOT_FOUND, &error.to_string()),
+            LookupError::Failed(_) => {
+                json_response(StatusCode::OK, tool_error(id, &server.scrubbed(&error.to_string())))
+            }
+        })
     }
 
     /// Waits for the server, unless it is silent for too long, the client cancels or leaves, or the gateway stops.
@@ -180,9 +213,7 @@ impl Exchange {
         let server = self.server.clone();
         let mut reply = self.wait(server.send(method, self.headers.clone(), body)).await?;
         let status = reply.status;
-        if [StatusCode::UNAUTHORIZED, StatusCode::FORBIDDEN].contains(&status) {
-            return Err(format!("{} rejected the gateway's credentials ({status})", server.name).into());
-        }
+        reply.check_credentials(&server.name)?;
         if reply.is_stream() {
             self.client.stream(status, reply.headers.clone());
             return self.pump(reply).await;
@@ -198,7 +229,7 @@ impl Exchange {
                 }
                 _ => self.mediator.on_error_page(pending, may_have_run, &text).await.unwrap_or_else(|error| error),
             },
-            None if !status.is_success() => text,
+            None if !status.is_success() => self.mediator.on_stray_page(text).await,
             None => match self.landed(&text).await {
                 _ if self.pending.is_some() => {
                     return Err(Failure::unknown(format!(
@@ -255,6 +286,9 @@ impl Exchange {
         if let Some(pending) = self.pending.take_if(|pending| responds_to(&message, pending)) {
             if let ("tools/list", Kind::Answer { result: Some(list), .. }) = (pending.method(), &message.kind) {
                 self.server.catalog.learn(&self.server.name, &self.mediator, list).await;
+                if let Err(withheld) = self.mediator.record_response(&pending, list).await {
+                    return Some(withheld);
+                }
                 return Some(self.mediator.filter_list(text, list).await);
             }
             return Some(self.mediator.on_response(pending, &message).await);

@@ -68,6 +68,15 @@ impl Reply {
         })
     }
 
+    /// Fails if the server has rejected the gateway's credentials. Only an operator can fix that, so it is also logged.
+    pub fn check_credentials(&self, server: &str) -> Result<(), Failure> {
+        if ![StatusCode::UNAUTHORIZED, StatusCode::FORBIDDEN].contains(&self.status) {
+            return Ok(());
+        }
+        tracing::warn!(server, status = self.status.as_u16(), "the server rejected the gateway's credentials");
+        Err(format!("{server} rejected the gateway's credentials ({})", self.status).into())
+    }
+
     /// Whether it is a stream of messages.
     pub fn is_stream(&self) -> bool {
         self.status.is_success() && self.content_type.starts_with("text/event-stream")

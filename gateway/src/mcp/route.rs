@@ -5,6 +5,7 @@ use std::sync::Arc;
 use assent_mcp::{
     ClientMessage, Message, MessageError, PARSE_ERROR, protocol_error, salvaged_id, text_of, without_halves,
 };
+use assent_sdk::v1;
 use axum::body::Body;
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
@@ -15,7 +16,9 @@ use super::downstream::Downstream;
 use super::exchange::Exchange;
 use super::headers::{self, SESSION};
 use super::reply::MESSAGE_BYTES_MAX;
+use super::sessions;
 use crate::answer::{json_response, refused};
+use crate::callers::Caller;
 use crate::gateway::Gateway;
 use crate::request::{self, BadRequest};
 use crate::traced;
@@ -32,15 +35,16 @@ pub async fn handle(
     mut body: Body,
 ) -> Result<Response, BadRequest> {
     let caller = request::caller(&gateway, &headers, &mut body).await?;
-    let subject = caller.subject.clone();
     let server = name.ok().and_then(|name| gateway.servers.get(&name.0)).cloned();
     let server = server
         .ok_or_else(|| BadRequest(StatusCode::NOT_FOUND, "this gateway has no MCP server with this name".to_owned()))?;
     let mut passed = headers::of_client(&headers);
-    open_session(&gateway, (&server.name, &subject), &mut passed)?;
+    let client = open_session(&gateway, &caller, &server.name, &mut passed).await?;
+    let resumed = passed.get(SESSION).cloned().zip(headers.get(SESSION).cloned());
     let run = request::single_header(&headers, RUN)?;
     let mediator = server.mediator(&caller, passed.get(SESSION).cloned(), run.as_deref());
-    let mediator = mediator.map_err(|error| BadRequest::new(error.to_string()))?;
+    let mut mediator = mediator.map_err(|error| BadRequest::new(error.to_string()))?;
+    mediator.scope.agent = client;
     let mut ticket = server.large_requests.ticket();
     let message = match method {
         Method::POST => match read_message(request::bytes(body, MESSAGE_BYTES_MAX, Some(&mut ticket)).await?) {
@@ -62,8 +66,8 @@ pub async fn handle(
         Err(overloaded) => return Ok(overloaded.response()),
     };
     let parent = message.as_ref().map(|message| traced::of_message(&headers, message.text.as_bytes()));
-    let agent =
-        message.as_ref().filter(|message| message.method == "initialize").and_then(|message| message.agent.clone());
+    let is_handshake = message.as_ref().is_some_and(|message| message.method == "initialize");
+    let agent = message.as_ref().and_then(|message| message.agent.clone());
     let (sender, response) = tokio::sync::oneshot::channel();
     let exchange =
         Exchange::new(&gateway, server.clone(), mediator, passed, Downstream::Waiting(sender), is_open_ended);
@@ -83,27 +87,54 @@ pub async fn handle(
         )
     };
     let mut response = response.await.unwrap_or_else(|_| crashed());
-    let session = response.headers_mut().remove(SESSION);
-    agent.into_iter().for_each(|agent| server.introduce(&subject, session.clone(), agent));
-    let signed = match &gateway.sessions {
-        Some(signer) => {
-            session.and_then(|session| signer.sign((&server.name, &subject), session.to_str().ok()?)?.parse().ok())
-        }
-        None => session,
+    let agent = agent.filter(|_| response.status().is_success());
+    let id = match (response.headers_mut().remove(SESSION), resumed) {
+        (Some(session), Some((known, id))) if session == known => Some(id),
+        (session, _) if is_handshake => session_id(&gateway, &caller, &server.name, session, agent).await?,
+        // A call has run by now, so its response passes in any case.
+        (session, _) => session_id(&gateway, &caller, &server.name, session, None).await.unwrap_or_default(),
     };
-    response.headers_mut().extend(signed.map(|signed: HeaderValue| (SESSION, signed)));
+    response.headers_mut().extend(id.map(|id| (SESSION, id)));
     Ok(response)
 }
 
-/// Replaces the client's session id with the server's. A session of another caller does not exist, which makes a client start a new one.
-fn open_session(gateway: &Gateway, owner: (&str, &str), headers: &mut HeaderMap) -> Result<(), BadRequest> {
+/// Replaces the client's session id with the server's, and returns the client's name.
+async fn open_session(
+    gateway: &Gateway,
+    caller: &Caller,
+    server: &str,
+    headers: &mut HeaderMap,
+) -> Result<Option<v1::Agent>, BadRequest> {
     if headers.get_all(SESSION).iter().count() > 1 {
         return Err(BadRequest::new(format!("the header {SESSION} appears twice")));
     }
-    let (Some(signer), Some(signed)) = (&gateway.sessions, headers.get_mut(SESSION)) else { return Ok(()) };
-    let session = signed.to_str().ok().and_then(|signed| signer.verify(owner, signed)?.parse().ok());
-    *signed = session.ok_or_else(|| BadRequest(StatusCode::NOT_FOUND, "no such session".to_owned()))?;
-    Ok(())
+    let Some(id) = headers.remove(SESSION) else { return Ok(None) };
+    let unknown = || BadRequest(StatusCode::NOT_FOUND, "no such session".to_owned());
+    let (session, agent) = sessions::without_client(id.to_str().map_err(|_| unknown())?);
+    if !session.is_empty() {
+        let session = match &gateway.sessions {
+            Some(signer) => signer.verify(caller, server, session).await?,
+            None => session.to_owned(),
+        };
+        headers.insert(SESSION, session.parse().map_err(|_| unknown())?);
+    }
+    Ok(agent)
+}
+
+/// The id that a client gets for the server's new session, or only for its own name.
+async fn session_id(
+    gateway: &Gateway,
+    caller: &Caller,
+    server: &str,
+    session: Option<HeaderValue>,
+    agent: Option<v1::Agent>,
+) -> Result<Option<HeaderValue>, BadRequest> {
+    let id = match (session.as_ref().and_then(|session| session.to_str().ok()), &gateway.sessions) {
+        (Some(session), Some(signer)) => signer.sign(caller, server, session).await?,
+        (session, _) => session.unwrap_or_default().to_owned(),
+    };
+    let id = agent.map(|agent| sessions::with_client(&id, &agent)).unwrap_or(id);
+    Ok(id.parse().ok().filter(|_| !id.is_empty()))
 }
 
 /// The one message of a request. The error is a JSON-RPC response.

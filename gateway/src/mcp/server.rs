@@ -1,21 +1,17 @@
 //! An MCP server behind the gateway, reached over streamable HTTP.
 
-use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use assent_ledger::hash::sha256;
-use assent_mcp::{Id, Kind, Mediator, Message, MessageError};
+use assent_mcp::{Id, Mediator, MessageError, ReplicaCache};
 use assent_sdk::guard::Scope;
-use assent_sdk::{Client, v1};
 use bytes::Bytes;
 use hyper::header::{self, HeaderMap, HeaderValue};
 use reqwest::Method;
-use serde_json::{Map, Value, json};
+use serde_json::json;
 use tokio::sync::broadcast;
 
 use super::catalog::Catalog;
-use super::headers::for_method;
 use super::reply::Reply;
 use crate::arguments::Arguments;
 use crate::callers::Caller;
@@ -30,10 +26,6 @@ use crate::web::service::{REDIRECTS_MAX, Service, ServiceSettings, redirect_targ
 
 /// Cancellations that a request may lag behind before it misses one.
 const CANCELLATIONS_AHEAD: usize = 1_024;
-/// Pages of a list that the gateway requests itself.
-const PAGES_MAX: usize = 20;
-/// Sessions whose client's name is remembered.
-const CLIENTS_MAX: usize = 10_000;
 
 /// A session id as the server knows it; absent without a session.
 pub type SessionId = Option<HeaderValue>;
@@ -56,13 +48,7 @@ pub struct Server {
     runs: Runs,
     service: Service,
     secrets: Secrets,
-    /// One for each subject that has used the server.
-    mediators: Mutex<BTreeMap<String, Mediator>>,
-    clients: Mutex<BTreeMap<(String, SessionId), v1::Agent>>,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    cache: ReplicaCache,
 }
 
 impl Server {
@@ -96,8 +82,7 @@ impl Server {
             runs: settings.runs,
             service,
             secrets: secrets.clone(),
-            mediators: Mutex::default(),
-            clients: Mutex::default(),
+            cache: ReplicaCache::default(),
         })
     }
 
@@ -108,21 +93,14 @@ impl Server {
 
     /// The mediator of one request in a caller's session. `run` is the run that its header names.
     pub fn mediator(&self, caller: &Caller, session: SessionId, run: Option<&str>) -> Result<Mediator, MessageError> {
-        let (guard, subject) = (caller.ledger.guard(), caller.subject.as_str());
-        let new = || {
-            let scope =
-                Scope { environment: self.environment.clone(), subject: subject.to_owned(), ..Scope::default() };
-            let warn = |text: &str| tracing::warn!("{}", text.escape_debug());
-            let mediator = Mediator::new(guard.with_end_user(""), scope, self.name.clone(), warn);
-            if self.runs == Runs::Shared { mediator } else { mediator.with_named_runs() }
-        };
-        let mut mediator = lock(&self.mediators).entry(subject.to_owned()).or_insert_with(new).clone();
-        // Each pod of a subject has its own credential.
-        mediator.guard = guard;
+        let subject = caller.subject.as_str();
+        let scope = Scope { environment: self.environment.clone(), subject: subject.to_owned(), ..Scope::default() };
+        let warn = |text: &str| tracing::warn!("{}", text.escape_debug());
+        let mediator = Mediator::new(caller.ledger.guard(), scope, self.name.clone(), warn).in_replica(&self.cache);
+        let mut mediator = if self.runs == Runs::Shared { mediator } else { mediator.with_named_runs() };
         if let Some(session) = session.as_ref().filter(|_| self.runs == Runs::Session) {
             mediator.scope.run = self.run_of(subject, session);
         }
-        mediator.scope.agent = lock(&self.clients).get(&(subject.to_owned(), session)).cloned();
         caller.ledger.end_user().map_or(Ok(()), |end_user| mediator.name_end_user(end_user))?;
         run.map_or(Ok(()), |run| mediator.name_run(run))?;
         Ok(mediator)
@@ -132,15 +110,6 @@ impl Server {
     fn run_of(&self, subject: &str, session: &HeaderValue) -> String {
         let owner = json!(["assent mcp run", self.name, subject]).to_string();
         format!("mcp-{:.32}", sha256(&[owner.as_bytes(), session.as_bytes()]).to_string())
-    }
-
-    /// Remembers the name of a session's client.
-    pub fn introduce(&self, subject: &str, session: SessionId, agent: v1::Agent) {
-        let mut clients = lock(&self.clients);
-        if clients.len() >= CLIENTS_MAX {
-            clients.pop_first();
-        }
-        clients.insert((subject.to_owned(), session), agent);
     }
 
     /// Sends a request. A redirect that asks for the same request within the origin is followed, as when a final slash is missing.
@@ -177,52 +146,5 @@ impl Server {
     /// The text without the gateway's secrets.
     pub fn scrubbed(&self, text: &str) -> String {
         self.secrets.scrub(text)
-    }
-
-    /// Has the server list its tools, as the client of this call. The client may have listed them before the gateway started.
-    pub async fn look_up_tools(&self, mediator: &Mediator, headers: &HeaderMap, call: &str) -> Option<()> {
-        #[derive(serde::Deserialize)]
-        struct Call {
-            params: Params,
-        }
-        #[derive(serde::Deserialize)]
-        struct Params {
-            #[serde(rename = "_meta", default)]
-            meta: BTreeMap<String, Box<serde_json::value::RawValue>>,
-        }
-        #[derive(serde::Deserialize)]
-        #[serde(rename_all = "camelCase")]
-        struct Page {
-            next_cursor: String,
-        }
-        // The protocol's own entries name the client's version and capabilities.
-        let meta = serde_json::from_str(call).map(|call: Call| call.params.meta).unwrap_or_default();
-        let meta = meta
-            .into_iter()
-            .filter(|(name, value)| name.starts_with("io.modelcontextprotocol/") && value.get().len() < 1 << 16);
-        let meta: Map<String, Value> =
-            meta.filter_map(|(name, value)| Some((name, serde_json::from_str(value.get()).ok()?))).collect();
-        let mut params = if meta.is_empty() { Map::new() } else { Map::from_iter([("_meta".to_owned(), meta.into())]) };
-        for _ in 0..PAGES_MAX {
-            let id = format!("assent-{}", Client::request_id().ok()?);
-            let request = json!({"jsonrpc": "2.0", "id": id, "method": "tools/list", "params": params}).to_string();
-            let reply = self.send(Method::POST, for_method(headers, "tools/list"), Some(request.into())).await.ok()?;
-            let list = result_of(reply).await?;
-            self.catalog.learn(&self.name, mediator, &list).await;
-            params.insert("cursor".to_owned(), serde_json::from_str::<Page>(&list).ok()?.next_cursor.into());
-        }
-        None
-    }
-}
-
-/// The result of the only request of a reply, however it is sent.
-async fn result_of(mut reply: Reply) -> Option<String> {
-    loop {
-        let text = if reply.is_stream() { reply.next().await.ok()??.data } else { reply.whole().await.ok()? };
-        match Message::read(&text).map(|message| message.kind) {
-            Ok(Kind::Answer { result, .. }) => return result.map(str::to_owned),
-            _ if reply.is_stream() => {}
-            _ => return None,
-        }
     }
 }

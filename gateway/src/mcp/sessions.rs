@@ -1,58 +1,135 @@
-//! Binds an MCP session to the caller that opened it. The server sees one credential for all callers, so it cannot do that itself.
+//! The session ids that clients get. An id binds the session to the caller that opened it, which the server cannot do, because it sees one
+//! credential for all callers. It also carries the client's name. No replica stores anything.
 //!
-//! A client gets the server's session id with a MAC appended. The key is the gateway's ledger token or else its TLS key, so sessions survive
-//! restarts and work across replicas, and the gateway stores nothing.
+//! If the replicas share a key, the id is the server's with a MAC appended. Otherwise the server's id is a payload in the ledger, which only
+//! its author can read, and the client gets the position of its entry.
 
-use assent_sdk::Client;
+use std::time::Duration;
+
+use assent_ledger::entry::EntryView;
+use assent_mcp::{entry_at, record_run};
+use assent_sdk::guard::descriptive_name;
+use assent_sdk::{Client, ClientError, v1};
+use axum::http::StatusCode;
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 use hmac::{Hmac, KeyInit, Mac};
+use serde_json::json;
 use sha2::Sha256;
 
-use crate::error::GatewayError;
+use crate::callers::Caller;
+use crate::request::BadRequest;
 use crate::secrets::Secret;
 
-/// Signs and verifies session ids.
+/// The start of an id that carries a client's name.
+const NAMED: &str = "assent~";
+/// The start of the name of a session's run.
+const RUN_PREFIX: &str = "mcp-session-";
+/// How long a node may take to reach the entry that an id names.
+const CATCH_UP: Duration = Duration::from_secs(3);
+
+/// Binds session ids to their callers.
 pub struct SessionSigner {
-    token: Option<Secret>,
-    /// The key of a gateway that has neither.
-    random: String,
+    key: Option<Secret>,
 }
 
-/// The server and the subject that a session belongs to.
-pub type Owner<'a> = (&'a str, &'a str);
-
-fn mac(key: &str, (server, subject): Owner<'_>, session: &str) -> Option<Hmac<Sha256>> {
+fn mac(key: &str, caller: &Caller, server: &str, session: &str) -> Option<Hmac<Sha256>> {
     let mut mac = Hmac::<Sha256>::new_from_slice(key.as_bytes()).ok()?;
-    mac.update(serde_json::json!(["assent mcp session", server, subject, session]).to_string().as_bytes());
+    mac.update(json!(["assent mcp session", server, caller.subject, session]).to_string().as_bytes());
     Some(mac)
 }
 
+/// The current key, then those from before a rotation.
+fn keys(key: &Secret) -> Vec<String> {
+    // Reading notices a rotation; if it fails, the earlier values still serve.
+    let _ = key.read();
+    key.history()
+}
+
+fn unavailable(cause: impl std::fmt::Display) -> BadRequest {
+    BadRequest(StatusCode::SERVICE_UNAVAILABLE, format!("The session's owner could not be recorded or read: {cause}."))
+}
+
 impl SessionSigner {
-    /// A signer whose key is a secret that all replicas share.
-    pub fn new(token: Option<Secret>) -> Result<SessionSigner, GatewayError> {
-        // Each id has more than 64 random bits.
-        let random = [(); 4].iter().map(|()| Client::request_id()).collect::<Result<_, _>>();
-        Ok(SessionSigner { token, random: random.map_err(|error| GatewayError(error.to_string()))? })
+    /// `key` is a secret that all replicas share, if there is one.
+    pub const fn new(key: Option<Secret>) -> SessionSigner {
+        SessionSigner { key }
     }
 
-    /// The current key, then those from before a rotation.
-    fn keys(&self) -> Vec<String> {
-        let Some(token) = &self.token else { return vec![self.random.clone()] };
-        // Reading notices a rotation; if it fails, the earlier values still serve.
-        let _ = token.read();
-        token.history()
+    /// The id that the caller gets for a new session. Call it once per session, because it may write to the ledger.
+    pub async fn sign(&self, caller: &Caller, server: &str, session: &str) -> Result<String, BadRequest> {
+        let Some(key) = &self.key else { return record(caller, server, session).await.map_err(unavailable) };
+        let mac = keys(key).first().and_then(|key| mac(key, caller, server, session));
+        Ok(format!("{session}.{}", hex::encode(mac.ok_or_else(|| unavailable("no key"))?.finalize().into_bytes())))
     }
 
-    /// The id that the client gets.
-    pub fn sign(&self, owner: Owner<'_>, session: &str) -> Option<String> {
-        Some(format!("{session}.{}", hex::encode(mac(self.keys().first()?, owner, session)?.finalize().into_bytes())))
+    /// The server's id. A session of another caller does not exist, which makes a client start a new one.
+    pub async fn verify(&self, caller: &Caller, server: &str, signed: &str) -> Result<String, BadRequest> {
+        let session = match &self.key {
+            Some(key) => signed.rsplit_once('.').and_then(|(session, tag)| {
+                let tag = hex::decode(tag).ok()?;
+                let mut macs = keys(key).into_iter().filter_map(|key| mac(&key, caller, server, session));
+                macs.any(|mac| mac.verify_slice(&tag).is_ok()).then(|| session.to_owned())
+            }),
+            None => read(caller, server, signed).await.map_err(unavailable)?,
+        };
+        session.ok_or_else(|| BadRequest(StatusCode::NOT_FOUND, "no such session".to_owned()))
     }
+}
 
-    /// The server's id, if the client's id was issued to this owner.
-    pub fn verify<'a>(&self, owner: Owner<'_>, signed: &'a str) -> Option<&'a str> {
-        let (session, tag) = signed.rsplit_once('.')?;
-        let tag = hex::decode(tag).ok()?;
-        let is_valid =
-            self.keys().iter().filter_map(|key| mac(key, owner, session)).any(|mac| mac.verify_slice(&tag).is_ok());
-        is_valid.then_some(session)
+async fn record(caller: &Caller, server: &str, session: &str) -> Result<String, ClientError> {
+    let name = Client::request_id()?;
+    let step = v1::RecordStepRequest {
+        run_id: format!("{RUN_PREFIX}{name}"),
+        subject: caller.subject.clone(),
+        kind: v1::StepKind::Retrieval.into(),
+        content: json!([server, session]).to_string().into(),
+        ..v1::RecordStepRequest::default()
+    };
+    Ok(format!("{name}.{}", record_run(&caller.ledger.guard(), step).await?))
+}
+
+async fn read(caller: &Caller, server: &str, id: &str) -> Result<Option<String>, ClientError> {
+    let Some((name, Ok(seq))) = id.split_once('.').map(|(name, seq)| (name, seq.parse())) else { return Ok(None) };
+    let guard = caller.ledger.guard();
+    let record = match tokio::time::timeout(CATCH_UP, entry_at(&guard, seq)).await {
+        Ok(record) => record?,
+        Err(_) => {
+            let send = |client: Client, (), deadline| async move { client.cluster_info(deadline).await };
+            if guard.request(&(), send).await?.size <= seq { None } else { entry_at(&guard, seq).await? }
+        }
+    };
+    let commitment = record.and_then(|record| {
+        let entry = EntryView::parse(&record.leaf).ok()?;
+        let is_own = entry.actor.as_deref() == Some(&caller.subject)
+            && entry.run_id.as_deref().and_then(|run| run.strip_prefix(RUN_PREFIX)) == Some(name);
+        entry.payloads().next().filter(|_| is_own).map(|payload| payload.commitment.0.to_vec().into())
+    });
+    let Some(commitment) = commitment else { return Ok(None) };
+    let request = v1::PayloadRequest { commitment, seq, subject: caller.subject.clone(), ..Default::default() };
+    match guard.request(&request, |client, request, by| async move { client.payload(request, by).await }).await {
+        Ok(payload) => {
+            let session = serde_json::from_slice::<(String, String)>(&payload.content).ok();
+            Ok(session.filter(|(of, _)| of == server).map(|(_, session)| session))
+        }
+        // It was erased.
+        Err(ClientError::Refused { code, .. }) if code == "NOT_FOUND" => Ok(None),
+        Err(error) => Err(error),
     }
+}
+
+/// An id that also carries the client's name. `session` is empty if the server has no sessions. The name is self-reported, so it needs no MAC.
+pub fn with_client(session: &str, agent: &v1::Agent) -> String {
+    format!("{NAMED}{}~{session}", BASE64.encode(format!("{} {}", agent.name, agent.version)))
+}
+
+/// The parts of an id from [`with_client`], or any other id as it is.
+pub fn without_client(id: &str) -> (&str, Option<v1::Agent>) {
+    let named = id.strip_prefix(NAMED).and_then(|rest| rest.split_once('~')).and_then(|(client, session)| {
+        let client = String::from_utf8(BASE64.decode(client).ok()?).ok()?;
+        let (name, version) = client.split_once(' ')?;
+        let (name, version) = (descriptive_name(name), descriptive_name(version));
+        Some((session, Some(v1::Agent { instance_id: String::new(), name, version })))
+    });
+    named.unwrap_or((id, None))
 }

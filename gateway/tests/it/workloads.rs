@@ -259,6 +259,36 @@ async fn replicas_share_sessions_and_configured_callers_get_no_identity() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn replicas_without_a_shared_token_or_tls_key_share_sessions() {
+    let it = Deployment::start().await;
+    it.assent("principal register agent-2");
+    let settings = it.settings.replace("tls = ", "# ");
+    for key in ["", "session_key_file = 'old.token'"] {
+        let replicas = [(); 2].map(|()| Gateway::configured(it.directory.path(), &format!("{settings}{key}")));
+        let ping = |replica: usize, subject: &str| {
+            let request = it.http.post(format!("http://127.0.0.1:{}/mcp/prod", replicas[replica].port));
+            request.bearer_auth(it.token("sub", subject)).body(r#"{"jsonrpc":"2.0","id":1,"method":"ping"}"#)
+        };
+        let opened = ping(0, SUBJECT).send().await.unwrap();
+        let session = opened.headers()["mcp-session-id"].to_str().unwrap();
+        let (other_name, other_end) = (format!("0{session}"), format!("{session}0000"));
+        for (subject, session, status) in [
+            (SUBJECT, session, 200),
+            ("agent-2", session, 404),
+            (SUBJECT, &other_name, 404),
+            (SUBJECT, &other_end, 404),
+        ] {
+            assert_eq!(send(ping(1, subject).header("mcp-session-id", session)).await.0, status, "{key}: {session}");
+        }
+        assert_eq!(
+            it.assent("entries --type assent.run.step").matches("mcp-session-").count(),
+            1,
+            "only without a key"
+        );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_caller_cannot_report_the_outcome_of_a_call_that_the_gateway_has_redeemed() {
     let mut it = Deployment::start().await;
     let dir = it.directory.path().to_owned();

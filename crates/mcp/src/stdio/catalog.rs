@@ -67,9 +67,7 @@ impl Catalog {
             let changed = changes.changed.join(", ");
             self.proxy.warn(&format!("{name} has changed the declaration of these tools; review them: {changed}"));
         }
-        if changes.is_any() {
-            mediator.record_list(result).await?;
-        }
+        mediator.record_changes(result, &changes).await?;
         let (policy, active) =
             (FirstPolicy { proxy: &self.proxy, name, files }, active_bundles(&mediator.guard).await?.remove(name));
         policy.update(&mut known, active.as_deref(), &changes).await?;

@@ -7,11 +7,12 @@ use tokio::time::timeout;
 
 use super::lines::Lines;
 use super::relay::{Open, Part, Relay, assembled, shown};
+use crate::content::without_extras;
 use crate::{
     Delivery, Id, Kind, Line, Message, MessageError, PendingRequest, declared, salvaged_id, text_of, without_nan,
 };
 
-/// How long a list of tools waits until it is recorded.
+/// How long a list of tools waits for the first policy and its filter.
 const LIST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The request that a message of the server responds to.
@@ -113,16 +114,17 @@ impl Relay {
             (Target::Response(pending), Kind::Answer { result: Some(list), .. })
                 if pending.method() == "tools/list" =>
             {
-                let (relay, response, list) = (self.clone(), message.text.to_owned(), (*list).to_owned());
+                let (relay, response, result) = (self.clone(), message.text.to_owned(), (*list).to_owned());
                 let learning = tokio::spawn(async move {
-                    relay.catalog.learn(&relay.mediator(), &list).await;
-                    let (filtered, hidden) = relay.mediator().split_list(&response, &list).await;
-                    relay.visibility().listed(&declared(&list), hidden, relay.proxy.log);
+                    relay.catalog.learn(&relay.mediator(), &result).await;
+                    let (filtered, hidden) = relay.mediator().split_list(&response, &result).await;
+                    relay.visibility().listed(&declared(&result), hidden, relay.proxy.log);
                     filtered
                 });
                 // The first policy should exist before the first call, but a list is no secret that has to wait forever.
                 let filtered = timeout(LIST_TIMEOUT, learning).await.ok().and_then(Result::ok);
-                Some(filtered.unwrap_or_else(|| message.text.to_owned()))
+                let withheld = self.mediator().record_response(&pending, list).await.err();
+                Some(withheld.or(filtered).unwrap_or_else(|| without_extras(message.text)))
             }
             (Target::Response(pending), kind) => {
                 let is_handshake = pending.method() == "initialize";

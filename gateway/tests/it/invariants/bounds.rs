@@ -18,7 +18,7 @@ const MIB: usize = 1 << 20;
 async fn oversized_arguments_and_results_fail_on_every_route() {
     let config = "tools.one.http.url = 'http://UPSTREAM/bomb'\ntools.two.sql.sqlite = 'data.db'\ntools.three.sql.postgres = 'db.url'
         tools.four.shell = { command = ['yes'], folder = '.' }\ntools.five.file = { root = 'data', action = 'list' }";
-    let rig = Rig::start(Options { config, has_postgres: true, ..Options::default() }).await;
+    let rig = Rig::start(Options { config, has_postgres: true, has_replicas: true, ..Options::default() }).await;
     rig.store("long", &"x".repeat(10 * MIB)).await;
     let (mut relay, plain) = (rig.relay(), members("plain", "ok"));
     let long = format!(r#"{{{plain},"text":"{}"}}"#, "x".repeat(10 * (256 << 10)));

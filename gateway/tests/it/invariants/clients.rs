@@ -34,7 +34,7 @@ pub fn say(id: usize, arguments: &str) -> String {
 impl Rig {
     /// A POST with a JSON body to the gateway.
     pub fn request(&self, path: &str, body: impl Into<String>) -> reqwest::RequestBuilder {
-        let request = http().post(format!("http://127.0.0.1:{}{path}", self.gateway.port));
+        let request = http().post(format!("http://127.0.0.1:{}{path}", self.port));
         request.header("content-type", "application/json").body(body.into())
     }
 

@@ -1,5 +1,6 @@
 //! The invariants of enforcement, each over every executor and entry point that it applies to. They run the real programs against a real node.
 
+mod balancer;
 mod bounds;
 mod clients;
 mod errors;
@@ -7,6 +8,8 @@ mod guard;
 mod intact;
 mod mcp_http;
 mod one_reading;
+mod recorded;
+mod replicas;
 mod results;
 pub mod rig;
 mod routes;

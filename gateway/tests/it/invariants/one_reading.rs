@@ -14,7 +14,7 @@ const AMOUNT: &str = r#"
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ambiguous_arguments_run_on_no_route() {
-    let rig = Rig::start(Options { rules: AMOUNT, has_postgres: true, ..Options::default() }).await;
+    let rig = Rig::start(Options { rules: AMOUNT, has_postgres: true, has_replicas: true, ..Options::default() }).await;
     let mut relay = rig.relay();
     for route in Route::all() {
         // The gateway's own executors keep every digit.

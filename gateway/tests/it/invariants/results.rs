@@ -26,7 +26,7 @@ fn label_of(route: Route) -> (&'static str, &'static str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_result_and_error_is_labelled_redacted_and_recorded() {
-    let rig = Rig::start(Options { rules: REDACT, has_postgres: true, ..Options::default() }).await;
+    let rig = Rig::start(Options { rules: REDACT, has_postgres: true, has_replicas: true, ..Options::default() }).await;
     rig.store("card", &format!("card {CARD} declined")).await;
     let mut relay = rig.relay();
     for route in Route::with_results() {
@@ -58,7 +58,14 @@ async fn every_result_and_error_is_labelled_redacted_and_recorded() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_encoding_hides_nothing_from_redaction() {
-    let rig = Rig::start(Options { rules: REDACT, has_postgres: true, config: BYTES, ..Options::default() }).await;
+    let rig = Rig::start(Options {
+        rules: REDACT,
+        has_postgres: true,
+        config: BYTES,
+        has_replicas: true,
+        ..Options::default()
+    })
+    .await;
     let write = |name: &str, bytes: &[u8]| std::fs::write(rig.dir().join("data").join(name), bytes).unwrap();
     let utf16: Vec<u8> = CARD.encode_utf16().flat_map(u16::to_le_bytes).collect();
     write("latin1", &[b"M\xfcller ", CARD.as_bytes()].concat());

@@ -14,6 +14,7 @@ use assent_testkit::cluster::{Cluster, ClusterSpec};
 use serde_json::Value;
 use tempfile::TempDir;
 
+use super::balancer::Balancer;
 use crate::free_port;
 use crate::postgres::Postgres;
 use crate::sql::secret;
@@ -31,12 +32,18 @@ pub const PATIENCE: Duration = Duration::from_secs(120);
 pub struct Options<'a> {
     /// Rules before the one that allows everything.
     pub rules: &'a str,
+    /// More tools of the policy.
+    pub tools: &'a str,
+    /// More keys of the policy.
+    pub policy: &'a str,
     /// More of the gateway's configuration, with `UPSTREAM` for the service's host and port.
     pub config: &'a str,
     /// Secret files, by name.
     pub secrets: &'a [(&'a str, &'a str)],
     /// Whether PostgreSQL runs.
     pub has_postgres: bool,
+    /// Whether requests alternate between two replicas, one of which restarts meanwhile.
+    pub has_replicas: bool,
     pub kernel_version: Option<u32>,
     /// The gateway's limit of open files.
     pub open_files: Option<u32>,
@@ -53,7 +60,11 @@ impl Drop for Process {
 }
 
 pub struct Rig {
+    /// The only replica, or the first.
     pub gateway: Gateway,
+    pub balancer: Option<Balancer>,
+    /// The port that clients use: the balancer's, if there is one.
+    pub port: u16,
     pub envoy_port: u16,
     /// Host and port of the web service and MCP server.
     pub upstream: String,
@@ -90,7 +101,7 @@ pub async fn eventually(what: &str, mut condition: impl AsyncFnMut() -> bool) {
     }
 }
 
-fn policy(rules: &str) -> String {
+fn policy(Options { rules, tools: more, policy, .. }: &Options<'_>) -> String {
     let tool = |name| format!("  - {{name: \"{name}\", class: tools, action: do, schema: {{type: object}}}}\n");
     let tools: String = TOOLS.split(' ').map(tool).collect();
     format!(
@@ -98,12 +109,12 @@ fn policy(rules: &str) -> String {
 version: "1"
 limits: {{strikes: 1000, repeats: 1000}}
 tools:
-{tools}principals: [{{subject: "*", capabilities: [{{class: tools, actions: [do]}}]}}]
+{tools}{more}principals: [{{subject: "*", capabilities: [{{class: tools, actions: [do]}}]}}]
 memory: [{{namespace: docs, readers: ["*"], labels: []}}]
 rules:
 {rules}
   - {{id: rest, match: {{toolClass: tools}}, decision: allow}}
-"#
+{policy}"#
     )
 }
 
@@ -131,7 +142,7 @@ impl Rig {
         let spec =
             ClusterSpec { nodes: 1, kernel_version: options.kernel_version, ..ClusterSpec::new(dir.join("cluster")) };
         let cluster = Cluster::create(spec, Binaries::find().unwrap()).await.unwrap();
-        let agent = settle(&cluster, dir, ("prod", &policy(options.rules))).await;
+        let agent = settle(&cluster, dir, ("prod", &policy(&options))).await;
         let auditor = credential(&cluster, dir, "auditor").await;
         options.secrets.iter().for_each(|(name, value)| secret(&dir.join(name), value));
         fs::create_dir(dir.join("data")).unwrap();
@@ -152,14 +163,19 @@ impl Rig {
             command.arg(upstream_script()).arg("http").current_dir(dir).stdout(Stdio::piped()).spawn().unwrap(),
         );
         let port = BufReader::new(service.0.stdout.take().unwrap()).lines().next().unwrap().unwrap();
-        let (upstream, envoy_port) = (format!("127.0.0.1:{port}"), free_port());
+        let upstream = format!("127.0.0.1:{port}");
         let subject =
             if options.config.contains("callers") { String::new() } else { format!("subject = \"{SUBJECT}\"") };
         let tools = if options.has_postgres { POSTGRES } else { "" };
-        let config = format!("envoy = \"127.0.0.1:{envoy_port}\"\n{subject}{CONFIG}{tools}{}", options.config);
-        let gateway = start_gateway(dir, &config.replace("UPSTREAM", &upstream), options.open_files).await;
+        let config = format!("{subject}{CONFIG}{tools}{}", options.config).replace("UPSTREAM", &upstream);
+        let (gateway, envoy_port) = start_gateway(dir, &config, options.open_files).await;
+        let own = [gateway.port, envoy_port];
+        let balancer = if options.has_replicas { Some(Balancer::start(own, dir.into(), config).await) } else { None };
+        let [port, envoy_port] = balancer.as_ref().map_or(own, |balancer| balancer.ports);
         let rig = Rig {
             gateway,
+            balancer,
+            port,
             envoy_port,
             upstream,
             agent,
@@ -249,24 +265,23 @@ pub async fn credential(cluster: &Cluster, dir: &Path, role: &str) -> Client {
     cluster.client_as(&file, Some(TENANT)).unwrap()
 }
 
-/// Starts a gateway with `gateway.toml`. It logs to `gateway.log`, at a level at which libraries log too.
-async fn start_gateway(dir: &Path, config: &str, open_files: Option<u32>) -> Gateway {
-    let port = free_port();
-    fs::write(dir.join("gateway.toml"), format!("listen = \"127.0.0.1:{port}\"\n{config}")).unwrap();
+/// Starts a gateway with `gateway.toml`, and returns it with Envoy's port. It logs to `gateway.log`, at a level at which libraries log too.
+pub async fn start_gateway(dir: &Path, config: &str, open_files: Option<u32>) -> (Gateway, u16) {
+    let (port, envoy_port) = (free_port(), free_port());
+    let ports = format!("listen = \"127.0.0.1:{port}\"\nenvoy = \"127.0.0.1:{envoy_port}\"");
+    fs::write(dir.join("gateway.toml"), format!("{ports}\n{config}")).unwrap();
+    let log = File::options().create(true).append(true).open(dir.join("gateway.log")).unwrap();
     let mut command = limited(env!("CARGO_BIN_EXE_assent-gateway"), dir, open_files);
     command.args(["run", "--config", "gateway.toml"]).env("ASSENT_LOG", "debug,h2=info,tower=info");
     // The gateway must ignore it; nothing listens there.
     command.env("HTTP_PROXY", "http://127.0.0.1:1").env_remove("NO_PROXY").env_remove("no_proxy");
-    let mut gateway =
-        Gateway { process: command.stderr(File::create(dir.join("gateway.log")).unwrap()).spawn().unwrap(), port };
-    eventually("the gateway listens", async || {
-        assert!(
-            gateway.process.try_wait().unwrap().is_none(),
-            "{}",
-            fs::read_to_string(dir.join("gateway.log")).unwrap()
-        );
-        TcpStream::connect(("127.0.0.1", port)).is_ok()
-    })
-    .await;
-    gateway
+    let mut gateway = Gateway { process: command.stderr(log).spawn().unwrap(), port };
+    // The future of `eventually` is not `Send`, which the balancer's task needs.
+    let deadline = Instant::now() + PATIENCE;
+    while [port, envoy_port].iter().any(|port| TcpStream::connect(("127.0.0.1", *port)).is_err()) {
+        let is_starting = gateway.process.try_wait().unwrap().is_none() && Instant::now() < deadline;
+        assert!(is_starting, "{}", fs::read_to_string(dir.join("gateway.log")).unwrap());
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+    (gateway, envoy_port)
 }

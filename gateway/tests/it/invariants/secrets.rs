@@ -20,7 +20,14 @@ mcp.tls = { url = "https://UPSTREAM/s/unknown-secret-4/mcp", environment = "prod
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_executor_reveals_a_secret_that_comes_back() {
-    let rig = Rig::start(Options { config: CONFIG, secrets: &SECRETS, has_postgres: true, ..Options::default() }).await;
+    let rig = Rig::start(Options {
+        config: CONFIG,
+        secrets: &SECRETS,
+        has_postgres: true,
+        has_replicas: true,
+        ..Options::default()
+    })
+    .await;
     let ledger_token = rig.read("gateway.token");
     let echoed = [
         "header/secret+1",
