@@ -12,7 +12,7 @@ set -euo pipefail
 SUITES=(
     'storage lifecycle browser-verifier'
     'alerts mixed-versions chaos image kubernetes'
-    'doors mcp-servers tracing siem tables keycloak agentdojo tau full-disk compat fuzz'
+    'doors mcp-servers tracing siem tables keycloak agentdojo tau openapi full-disk compat fuzz'
     'frameworks-typescript frameworks-typescript-oldest frameworks-python frameworks-python-oldest packages keys'
 )
 if [[ $* == --list ]]; then
@@ -123,6 +123,10 @@ case $1 in
         # Only a release without batches exercises the clients' fallback.
         tests/kubernetes/first.sh "$first_image"
         ASSENT_OLD_PROGRAMS=$first_image/target/debug rust_tests "${cargo_test[@]}" --test it followers_fall_back -- --ignored
+        ;;
+    openapi)
+        [[ -n ${ASSENT_OPENAPI_DESCRIPTIONS:-} ]] || skip "needs ASSENT_OPENAPI_DESCRIPTIONS, a directory with one OpenAPI description in each subdirectory"
+        tests/openapi/check.sh "$target/openapi" "$debug" "$ASSENT_OPENAPI_DESCRIPTIONS"
         ;;
     packages)
         build_release

@@ -15,6 +15,7 @@ mod envoy;
 mod error;
 mod gateway;
 mod idle;
+mod import;
 mod large;
 mod ledger;
 mod limited;
@@ -81,6 +82,9 @@ enum Command {
         #[arg(long)]
         offline: bool,
     },
+    /// Generate tools and a starter policy from an API description
+    #[command(subcommand)]
+    Import(import::Format),
     /// Run a program with resource limits; the gateway starts shell tools this way
     #[command(hide = true)]
     Limited(limited::Limits),
@@ -90,6 +94,7 @@ fn main() -> ExitCode {
     let secrets = Secrets::default();
     let done = match Arguments::parse().command {
         Command::Limited(limits) => Err(limits.run()),
+        Command::Import(format) => format.run(),
         Command::Check { config, offline } => {
             Config::read(&config).and_then(|config| block_on(check::run(&config, &secrets, offline)))
         }

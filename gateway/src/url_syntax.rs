@@ -2,6 +2,10 @@
 
 use url::Url;
 
+/// Headers by which frameworks replace the method or the path.
+pub const OVERRIDES: [&str; 5] =
+    ["x-http-method-override", "x-http-method", "x-method-override", "x-original-url", "x-rewrite-url"];
+
 /// Whether a byte means the same in a URL whether it is percent-encoded or not.
 pub fn is_unreserved(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || b"-._~".contains(&byte)

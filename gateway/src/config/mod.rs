@@ -1,6 +1,7 @@
 //! The gateway's configuration as plain data. Relative paths are relative to the directory of its file.
 
 pub mod mcp;
+pub mod placement;
 pub mod sql;
 pub mod tools;
 
@@ -83,6 +84,9 @@ pub struct Config {
     /// The tools, by name.
     #[serde(default)]
     pub tools: BTreeMap<String, ToolSettings>,
+    /// Files with more tools.
+    #[serde(default)]
+    pub tool_files: Vec<PathBuf>,
     /// MCP servers, by the name in their URL at the gateway.
     #[serde(default)]
     pub mcp: BTreeMap<String, McpSettings>,
@@ -118,24 +122,42 @@ pub struct Certificate {
     pub key: PathBuf,
 }
 
+/// A file that `tool_files` names.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ToolFile {
+    tools: BTreeMap<String, ToolSettings>,
+}
+
+fn read_toml<T: serde::de::DeserializeOwned>(path: &Path) -> Result<T, GatewayError> {
+    let bytes = std::fs::read(path).map_err(|e| GatewayError(format!("cannot read {}: {e}", path.display())))?;
+    // Windows editors write a byte order mark, and some of them UTF-16.
+    let (text, _, is_malformed) = encoding_rs::UTF_8.decode(&bytes);
+    if is_malformed {
+        return Err(GatewayError(format!("{} is not UTF-8; save it in that encoding", path.display())));
+    }
+    // The parser's own message would quote the whole line, which may have a credential.
+    let invalid = |error: toml::de::Error| {
+        let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
+        let (line, column) =
+            (before.split('\n').count(), before.rsplit('\n').next().unwrap_or_default().chars().count() + 1);
+        GatewayError(format!("{}: line {line}, column {column}: {}", path.display(), error.message()))
+    };
+    toml::from_str(&text).map_err(invalid)
+}
+
 impl Config {
     /// Reads and validates a file, without opening the files that it names.
     pub fn read(path: &Path) -> Result<Config, GatewayError> {
-        let bytes = std::fs::read(path).map_err(|e| GatewayError(format!("cannot read {}: {e}", path.display())))?;
-        // Windows editors write a byte order mark, and some of them UTF-16.
-        let (text, _, is_malformed) = encoding_rs::UTF_8.decode(&bytes);
-        if is_malformed {
-            return Err(GatewayError(format!("{} is not UTF-8; save it in that encoding", path.display())));
-        }
-        // The parser's own message would quote the whole line, which may have a credential.
-        let invalid = |error: toml::de::Error| {
-            let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
-            let (line, column) =
-                (before.split('\n').count(), before.rsplit('\n').next().unwrap_or_default().chars().count() + 1);
-            GatewayError(format!("{}: line {line}, column {column}: {}", path.display(), error.message()))
-        };
-        let mut config: Config = toml::from_str(&text).map_err(invalid)?;
+        let mut config: Config = read_toml(path)?;
         config.directory = path.parent().unwrap_or(Path::new(".")).to_owned();
+        for file in &config.tool_files {
+            for (name, tool) in read_toml::<ToolFile>(&config.directory.join(file))?.tools {
+                if config.tools.insert(name.clone(), tool).is_some() {
+                    return Err(GatewayError(format!("{}: the tool {name} is already configured", file.display())));
+                }
+            }
+        }
         config.telemetry.resolve(&config.directory);
         config.telemetry.check().map_err(|e| GatewayError(e.to_string()))?;
         config.check_callers().and_then(|()| config.check_values()).map_err(GatewayError)?;

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use serde::Deserialize;
 
+use super::placement::ArgumentSettings;
 use super::sql::{SearchSettings, SqlSettings};
 use crate::address::Networks;
 
@@ -51,6 +52,9 @@ pub struct HttpSettings {
     pub method: String,
     /// The URL, with placeholders for arguments and secrets.
     pub url: String,
+    /// The place of each argument. Without it, the method decides.
+    #[serde(default)]
+    pub arguments: Option<BTreeMap<String, ArgumentSettings>>,
     /// Request headers.
     #[serde(default)]
     pub headers: BTreeMap<String, String>,

@@ -7,14 +7,11 @@ use serde_json::value::RawValue;
 use crate::address::split_port;
 use crate::run::content;
 use crate::run::invocation::raw;
-use crate::url_syntax::{check_path, check_query, with_uniform_escapes};
+use crate::url_syntax::{OVERRIDES, check_path, check_query, with_uniform_escapes};
 
 /// The header by which Envoy reports whether it has cut the body.
 const PARTIAL: &str = "x-envoy-auth-partial-body";
 const FORM: &str = "application/x-www-form-urlencoded";
-/// Headers by which frameworks replace the method or the path.
-const OVERRIDES: [&str; 5] =
-    ["x-http-method-override", "x-http-method", "x-method-override", "x-original-url", "x-rewrite-url"];
 
 /// A request as the proxy describes it.
 #[derive(Debug, Clone, Default)]

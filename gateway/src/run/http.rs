@@ -2,17 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use assent_sdk::json::fold;
-use bytes::Bytes;
 use hyper::header::{self, HeaderMap, HeaderName, HeaderValue};
 use reqwest::{Method, Response, StatusCode};
 use serde::Serialize;
 use serde_json::value::RawValue;
 use tokio::time::timeout_at;
-use url::{Url, form_urlencoded};
+use url::Url;
 
 use super::content;
 use super::invocation::{Invocation, RunResult, raw};
+use super::placement::{Placement, Request};
 use crate::address::Networks;
 use crate::arguments::{Argument, Arguments};
 use crate::config::tools::HttpSettings;
@@ -27,12 +26,12 @@ use crate::web::service::{REDIRECTS_MAX, Service, ServiceSettings, redirect_targ
 
 /// Response headers that an agent needs to page, to find what it created, or to wait.
 const SHOWN_HEADERS: &str = "link location retry-after etag content-range x-total-count x-total x-total-pages x-page x-per-page x-next-page x-next-cursor";
-const FORM: &str = "application/x-www-form-urlencoded";
 
 /// Sends the requests of one tool.
 pub struct Http {
     method: Method,
     service: Service,
+    placement: Placement,
     redirect_origins: Origins,
     shown_headers: Vec<HeaderName>,
     is_lenient: bool,
@@ -73,6 +72,7 @@ impl Http {
         let tool = Http {
             method,
             service: Service::new(setup, &service)?,
+            placement: Placement::new(settings).map_err(GatewayError)?,
             redirect_origins: redirect_origins.map_err(|error| GatewayError(format!("redirect_origins: {error}")))?,
             shown_headers: shown.collect::<Result<_, _>>()?,
             is_lenient,
@@ -104,52 +104,33 @@ impl Http {
 
     /// Sends the request of one call.
     pub async fn run(&self, invocation: &Invocation) -> RunResult {
-        let (url, body) = self.request(&invocation.arguments)?;
-        let late = format!("{} did not respond in time", authority(&url));
-        timeout_at(invocation.deadline, self.exchange(invocation, url, body))
+        let request = self.request(&invocation.arguments)?;
+        let late = format!("{} did not respond in time", authority(&request.url));
+        timeout_at(invocation.deadline, self.exchange(invocation, request))
             .await
             .unwrap_or_else(|_| Err(Failure::unknown(late)))
     }
 
-    /// Arguments without a placeholder go into the query of a safe method, and into the body of any other.
-    fn request(&self, arguments: &Arguments) -> Result<(Url, Option<Bytes>), String> {
-        let mut url = self.service.url(arguments, self.is_lenient)?;
-        let mut rest = arguments.clone();
-        self.service.template.arguments().for_each(|name| drop(rest.0.remove(name)));
-        // Frameworks merge query and body, ignore case, and read `a[]` as `a`.
-        let base = |name: &str| fold(name.split('[').next().unwrap_or(name));
-        let fixed: Vec<(String, String)> = url.query_pairs().map(|(name, _)| (fold(&name), base(&name))).collect();
-        let collides = |name: &&String| {
-            let (whole, stem) = (fold(name), base(name));
-            fixed.iter().any(|(fixed, fixed_stem)| *fixed == whole || *fixed == stem || *fixed_stem == whole)
-        };
-        if let Some(name) = rest.0.keys().find(collides) {
-            return Err(format!("the argument {name} is already set by the tool's URL"));
-        }
-        if self.only_reads() {
-            for (name, value) in pairs(&rest)? {
-                url.query_pairs_mut().append_pair(name, &value);
-            }
-            return Ok((url, None));
-        }
-        let content_type = self.service.header(&header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
-        let body = match content_type.is_some_and(|value| value.to_ascii_lowercase().starts_with(FORM)) {
-            true => form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs(&rest)?).finish(),
-            false => rest.to_json(),
-        };
-        Ok((url, Some(body.into())))
+    fn request(&self, arguments: &Arguments) -> Result<Request, String> {
+        let url = self.service.url(&*self.placement.for_url(arguments)?, self.is_lenient)?;
+        self.placement.request(url, arguments)
     }
 
-    async fn exchange(&self, invocation: &Invocation, mut url: Url, body: Option<Bytes>) -> RunResult {
-        let mut headers = HeaderMap::from_iter([(header::ACCEPT_ENCODING, HeaderValue::from_static("gzip"))]);
+    async fn exchange(&self, invocation: &Invocation, request: Request) -> RunResult {
+        let Request { mut url, mut headers, body } = request;
+        let plain = HeaderMap::from_iter([(header::ACCEPT_ENCODING, HeaderValue::from_static("gzip"))]);
+        headers.extend(plain.clone());
         if body.is_some() {
             headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        } else if [Method::POST, Method::PUT, Method::PATCH].contains(&self.method) {
+            // Some servers respond with 411 otherwise.
+            headers.insert(header::CONTENT_LENGTH, HeaderValue::from_static("0"));
         }
         let first = url.clone();
         for _ in 0..=REDIRECTS_MAX {
             let response = match url.origin() == first.origin() || is_upgrade(&first, &url) {
                 true => self.service.send(self.method.clone(), &url, headers.clone(), body.clone()).await,
-                false => self.service.send_elsewhere(self.method.clone(), &url, headers.clone()).await,
+                false => self.service.send_elsewhere(self.method.clone(), &url, plain.clone()).await,
             };
             // Of the errors without a response, only that about a certificate quotes the other side.
             if response.as_ref().err().is_none_or(|failure| failure.message.contains("certificate")) {
@@ -211,22 +192,4 @@ impl Http {
 /// Whether a redirect only moves from HTTP to HTTPS, on the default ports of the same host.
 fn is_upgrade(from: &Url, to: &Url) -> bool {
     (from.scheme(), to.scheme(), from.port(), to.port()) == ("http", "https", None, None) && from.host() == to.host()
-}
-
-/// Arguments as the pairs of a query or form. A list repeats its name.
-fn pairs(arguments: &Arguments) -> Result<Vec<(&str, String)>, String> {
-    let mut pairs = Vec::new();
-    // Models send null for an optional argument that they do not use.
-    for (name, argument) in arguments.0.iter().filter(|(_, argument)| **argument != Argument::Null) {
-        let values =
-            if let Argument::List(items) = argument { items.as_slice() } else { std::slice::from_ref(argument) };
-        // Leaving out an empty list would turn a filter that matches nothing into no filter.
-        let values: Option<Vec<String>> = values.iter().map(Argument::scalar).collect();
-        let values = values.filter(|values| !values.is_empty());
-        let values = values.ok_or_else(|| {
-            format!("the argument {name} must be a string, a number, true, false, or a list of one or more of them")
-        })?;
-        pairs.extend(values.into_iter().map(|value| (name.as_str(), value)));
-    }
-    Ok(pairs)
 }

@@ -4,6 +4,7 @@ pub mod content;
 pub mod file;
 pub mod http;
 pub mod invocation;
+pub mod placement;
 pub mod search;
 pub mod shell;
 pub mod sql;

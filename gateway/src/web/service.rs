@@ -153,11 +153,6 @@ impl Service {
         self.has_url_credentials || !self.secret_headers.is_empty() || !self.credential_headers.is_empty()
     }
 
-    /// A configured header that is no credential.
-    pub fn header(&self, name: &HeaderName) -> Option<&HeaderValue> {
-        self.headers.get(name)
-    }
-
     /// The URL of one call.
     pub fn url(&self, arguments: &Arguments, is_lenient: bool) -> Result<Url, String> {
         let secret =

@@ -7,6 +7,7 @@ mod conversations;
 mod dare;
 mod facts;
 mod generated;
+mod import;
 mod invariants;
 mod mcp;
 mod metrics;

@@ -28,7 +28,7 @@ fn the_reference_page_is_current() {
     let programs: [(&Path, &[&str]); 4] = [
         (&assentd, &["", "run", "init", "restore", "rehearse", "config check"]),
         (&assent_verify, &["", "show", "evidence", "report", "replay"]),
-        (Path::new(env!("CARGO_BIN_EXE_assent-gateway")), &["run", "check"]),
+        (Path::new(env!("CARGO_BIN_EXE_assent-gateway")), &["run", "check", "import openapi"]),
         (&assentd.with_file_name("assent-console"), &[""]),
     ];
     let mut page = INTRODUCTION.to_owned();

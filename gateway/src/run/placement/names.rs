@@ -1,0 +1,78 @@
+//! Names of parameters and headers, compared as web frameworks read them.
+
+use std::collections::BTreeMap;
+
+use assent_sdk::json::fold;
+use hyper::header::HeaderName;
+
+use crate::url_syntax::OVERRIDES;
+
+/// Headers that identify the caller, or that route, frame or decode the request.
+const RESERVED_HEADERS: &str = "authorization proxy-authorization cookie host forwarded x-real-ip content-length content-type \
+                                content-encoding accept-encoding transfer-encoding connection keep-alive upgrade expect te trailer";
+
+/// A header's name as CGI and its successors compare it.
+pub fn header_key(name: &str) -> String {
+    name.to_ascii_lowercase().replace(|c: char| !c.is_ascii_alphanumeric(), "-")
+}
+
+/// Parses the name of a header that an argument sets.
+pub fn argument_header(name: &str) -> Result<HeaderName, String> {
+    let key = header_key(name);
+    if RESERVED_HEADERS.split(' ').chain(OVERRIDES).any(|reserved| reserved == key) || key.starts_with("x-forwarded-") {
+        return Err(format!("no argument may set the header {name}"));
+    }
+    name.parse().map_err(|_| format!("{name:?} is not a valid header name"))
+}
+
+/// The variable that a parameter sets, and the members below it. Frameworks ignore case and read `a[]` as `a`, and PHP reads `a.b` as `a_b`.
+fn variable(name: &str) -> Vec<String> {
+    let name = fold(name);
+    let mut steps = name.split(['[', ']']).filter(|step| !step.is_empty());
+    let first = steps.next().unwrap_or_default().trim_start().replace([' ', '.'], "_");
+    std::iter::once(first).chain(steps.map(str::to_owned)).collect()
+}
+
+/// Checks that a name in a query or form is `a`, `a[]`, `a[b][c]` or the like. Frameworks repair other names, each in its own way.
+pub fn check_parameter(name: &str) -> Result<(), String> {
+    let mut steps = name.split('[');
+    let first = steps.next().unwrap_or_default();
+    let is_plain = !first.is_empty() && first.trim() == first && !first.contains(']');
+    let is_closed = |step: &str| step.strip_suffix(']').is_some_and(|step| !step.contains(']'));
+    if !is_plain || !steps.all(is_closed) || name.contains(char::is_control) {
+        return Err(format!("servers read the parameter name {name:?} in different ways"));
+    }
+    Variables::default().check(name)
+}
+
+/// The variables that a request sets, each with its origin. Frameworks merge the query and the body.
+#[derive(Default, Clone)]
+pub struct Variables(BTreeMap<Vec<String>, String>);
+
+impl Variables {
+    /// Adds a parameter. `origin` completes "is already set by".
+    pub fn reserve(&mut self, name: &str, origin: String) {
+        self.0.insert(variable(name), origin);
+    }
+
+    /// Checks that a parameter would not replace, extend or be part of another, and would not replace the method.
+    pub fn check(&self, name: &str) -> Result<(), String> {
+        let steps = variable(name);
+        if steps.first().is_some_and(|first| first == "_method") {
+            return Err(format!("the parameter {name} would change the request's method"));
+        }
+        let above = (1..steps.len()).find_map(|length| self.0.get(steps.get(..length)?));
+        let below = self.0.range(steps.clone()..).next().filter(|(other, _)| other.starts_with(&steps));
+        match above.or(below.map(|(_, origin)| origin)) {
+            Some(origin) => Err(format!("the parameter {name} is already set by {origin}")),
+            None => Ok(()),
+        }
+    }
+
+    /// Checks a parameter of a query or form, and adds it.
+    pub fn claim(&mut self, name: &str) -> Result<(), String> {
+        check_parameter(name).and_then(|()| self.check(name))?;
+        self.reserve(name, format!("{name}, which servers may read as the same parameter"));
+        Ok(())
+    }
+}
