@@ -97,7 +97,8 @@ async fn a_notification_is_redacted_for_the_calls_at_other_replicas() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_clients_name_and_cancellation_reach_the_other_replica() {
-    let (rig, [one, other]) = start(Options::default()).await;
+    let config = r#"mcp.stateless = { url = "http://UPSTREAM/say?name=handshake", environment = "prod" }"#;
+    let (rig, [one, other]) = start(Options { config, ..Options::default() }).await;
     let hello = request(1, "initialize", r#"{"clientInfo":{"name":"editor","version":"7"}}"#);
     let opened = post(one, "t", "", hello).send().await.unwrap();
     let session = opened.headers()["mcp-session-id"].to_str().unwrap();
@@ -108,4 +109,11 @@ async fn a_clients_name_and_cancellation_reach_the_other_replica() {
     assert!(running.text().await.unwrap().contains("the client cancelled it"));
     eventually("the server's stream is closed", async || rig.upstream_saw("hung up") == 1).await;
     assert_eq!(rig.upstream_saw("mcp notifications/cancelled"), 1);
+
+    // A server without sessions gives no id to carry the name.
+    rig.store("handshake", r#"{"jsonrpc":"2.0","id":1,"result":{}}"#).await;
+    let hello = request(1, "initialize", r#"{"clientInfo":{"name":"script"}}"#);
+    let opened = post(one, "stateless", "", hello).send().await.unwrap();
+    text(post(other, "stateless", opened.headers()["mcp-session-id"].to_str().unwrap(), say(1, "{}"))).await;
+    assert_eq!(rig.last("dare.policy.decision").await["body"]["agent"], json!({"name": "script"}));
 }
