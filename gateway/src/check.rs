@@ -42,7 +42,8 @@ pub async fn run(config: &Config, secrets: &Secrets, is_offline: bool) -> Result
     }
     for (name, settings) in &config.mcp {
         let checked = Server::new(config, secrets, name, settings).and_then(|server| {
-            server.check().map(|()| println!("/mcp/{name}  mcp  by the policy of {}", server.environment))
+            let affinity = server.upstream.affinity().map(|notice| format!("; {notice}")).unwrap_or_default();
+            server.check().map(|()| println!("/mcp/{name}  mcp  by the policy of {}{affinity}", server.environment))
         });
         results.push(at(&format!("mcp.{name}"), checked));
     }

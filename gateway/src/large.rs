@@ -32,6 +32,11 @@ impl LargeQueue {
 }
 
 impl Ticket {
+    /// Moves the place to a new ticket, which travels with the message.
+    pub fn take(&mut self) -> Ticket {
+        Ticket { queue: self.queue.clone(), permit: self.permit.take() }
+    }
+
     /// Waits until a message may be this long. Its sender is not read meanwhile, which slows it down.
     pub async fn resize(&mut self, bytes: usize) {
         if bytes < LARGE_BYTES {

@@ -4,9 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use assent_telemetry::Tracer;
+use futures::future::join_all;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::JoinSet;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::config::Config;
 use crate::envoy::{AuthorizationServer, Authorizer};
@@ -36,6 +37,9 @@ pub async fn run(config: Config, secrets: &Secrets) -> Result<(), GatewayError> 
     let protocol = at("tls", certificate::acceptor(&config, secrets))?.map_or(Protocol::Http, Protocol::Https);
     let gateway = Arc::new(Gateway::new(config, secrets, tracer.clone())?);
     let (config, capacity) = (&gateway.config, &gateway.capacity);
+    for (name, server) in &gateway.servers {
+        server.upstream.affinity().inspect(|notice| tracing::info!(server = name, "{notice}"));
+    }
     let listener = |socket, protocol| Listener {
         socket,
         protocol,
@@ -62,6 +66,7 @@ pub async fn run(config: Config, secrets: &Secrets) -> Result<(), GatewayError> 
     }
     tracing::info!("stopping: waiting for the calls in progress");
     capacity.stopping.cancel();
+    let deadline = Instant::now() + DRAIN_TIMEOUT + ABORT_TIMEOUT;
     let mut drained = std::pin::pin!(async {
         listeners.join_all().await;
         capacity.drained().await;
@@ -71,6 +76,8 @@ pub async fn run(config: Config, secrets: &Secrets) -> Result<(), GatewayError> 
         capacity.aborted.cancel();
         let _ = timeout(ABORT_TIMEOUT, drained).await;
     }
+    // Processes that are left at the deadline are killed when the gateway exits.
+    let _ = timeout_at(deadline, join_all(gateway.servers.values().map(|server| server.upstream.close()))).await;
     let _ = tokio::task::spawn_blocking(move || tracer.finish()).await;
     Ok(())
 }

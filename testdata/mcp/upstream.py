@@ -1,12 +1,15 @@
 """A web service and an MCP server that misbehave on request, for the tests of enforcement.
 
 `upstream.py http` serves both on a free loopback port, which it prints; `upstream.py stdio` serves MCP on standard input and output.
+`/sse` and `upstream.py session` serve it as a `Session`, over HTTP+SSE and on standard input and output.
 Content comes from the files in `data/`. Everything that it is asked to do adds a line to `upstream.log`.
 """
 
 import gzip
 import json
+import os
 import select
+import socket
 import sys
 import threading
 import uuid
@@ -84,6 +87,52 @@ def write_long(message: Json, write: Callable[[bytes], object]) -> bool:
     return bool(mebibytes)
 
 
+class Session:
+    """An MCP server that sends all its messages on one channel, and keeps calls open meanwhile."""
+
+    def __init__(self, write: Callable[[bytes], object], prefix: bytes, end: Callable[[], object]) -> None:
+        self.write, self.prefix, self.end = write, prefix, end
+        self.asking: Any = None
+
+    def send(self, message: Json) -> None:
+        self.write(self.prefix + json.dumps(message).encode() + b"\n\n")
+
+    def say(self, request: Any, text: str) -> None:
+        self.send({"jsonrpc": "2.0", "id": request, "result": {"content": [{"type": "text", "text": text}]}})
+
+    def take(self, message: Json) -> None:
+        method, params = message.get("method"), folded(message.get("params"))
+        arguments = folded(params.get("arguments"))
+        how = arguments.get("how")
+        if method is None:
+            self.say(self.asking, json.dumps(message))
+        elif method == "notifications/cancelled":
+            self.say(params["requestid"], "too late")
+            log(f"cancelled {params['requestid']}")
+        elif method == "notifications/roots/list_changed":
+            self.send({"jsonrpc": "2.0", "method": "notifications/tools/list_changed"})
+        elif how == "exit":
+            self.end()
+        elif how == "ask":
+            self.asking = message["id"]
+            self.send({"jsonrpc": "2.0", "id": "q", "method": arguments["method"], "params": {"message": "who?"}})
+        elif how == "progress":
+            report = {"progressToken": arguments["token"], "progress": arguments["progress"]}
+            self.send({"jsonrpc": "2.0", "method": "notifications/progress", "params": report})
+        elif how == "environment":
+            print("not a message", os.environ.get("KEY"), flush=True)
+            print("my key is", os.environ.get("KEY"), file=sys.stderr, flush=True)
+            self.say(message["id"], json.dumps({**os.environ, "pid": os.getpid()}))
+        elif how == "long":
+            self.write(self.prefix)
+            write_long(message, self.write)
+        elif response := respond(message, self.send):
+            self.send({"jsonrpc": "2.0", "id": message["id"], **response})
+
+
+SESSIONS: dict[str, Session] = {}
+
+
 class Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
@@ -125,6 +174,13 @@ class Handler(BaseHTTPRequestHandler):
             if "notice" in query:
                 self.wfile.write(f"data: {json.dumps(notice(data(query['notice']).decode()))}\n\n".encode())
             self.hang()
+        elif url.path == "/sse" and (self.command == "GET" or "any-method" in query):
+            self.sse(query.get("endpoint", "messages"))
+        elif url.path == "/sse":
+            self.head(405, {}, b"")
+        elif url.path == "/messages":
+            SESSIONS[query["session"]].take(folded(json.loads(body)))
+            self.head(202, {}, b"")
         elif url.path == "/hang":
             self.hang()
         elif url.path == "/bomb":
@@ -134,6 +190,15 @@ class Handler(BaseHTTPRequestHandler):
             compress = {"gzip": gzip.compress, "deflate": zlib.compress}.get(query.get("content-encoding", ""), bytes)
             headers = {name: query[name] for name in ("content-type", "content-encoding", "link") if name in query}
             self.head(int(query.get("status", 200)), headers, compress(content))
+
+    def sse(self, endpoint: str) -> None:
+        name = uuid.uuid4().hex
+        SESSIONS[name] = Session(self.wfile.write, b"data: ", lambda: self.connection.shutdown(socket.SHUT_RDWR))
+        self.head(200, {"content-type": "text/event-stream"})
+        self.wfile.write(f": hello\n\nevent: endpoint\ndata: {endpoint}?session={name}\n\n".encode())
+        select.select([self.connection], [], [], 600)
+        log("session closed")
+        self.close_connection = True
 
     def mcp(self, message: Json) -> None:
         how = folded(folded(message.get("params")).get("arguments")).get("how")
@@ -187,6 +252,11 @@ def stdio() -> None:
 
 if sys.argv[1] == "stdio":
     stdio()
+elif sys.argv[1] == "session":
+    session = Session(lambda chunk: (sys.stdout.buffer.write(chunk), sys.stdout.flush()), b"", lambda: sys.exit(3))
+    for received in sys.stdin.buffer:
+        session.take(folded(json.loads(received)))
+    log("session closed")
 else:
     server = Server(("127.0.0.1", 0), Handler)
     print(server.server_port, flush=True)

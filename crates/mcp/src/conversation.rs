@@ -48,6 +48,11 @@ impl Mediator {
         Ok(())
     }
 
+    /// The end user that was named.
+    pub fn end_user(&self) -> Option<&str> {
+        self.conversation.end_user.as_deref()
+    }
+
     /// Names the run of all further messages, as the client asks.
     ///
     /// # Errors
@@ -67,7 +72,10 @@ impl Mediator {
     }
 
     /// The mediator for the end user and the run in a message's `_meta`.
-    pub(super) fn for_message(&self, message: &str) -> Result<Mediator, MessageError> {
+    ///
+    /// # Errors
+    /// When a name is invalid, or differs from one that was given before.
+    pub fn for_message(&self, message: &str) -> Result<Mediator, MessageError> {
         let meta = member(message, "params").and_then(|params| member(params, "_meta"));
         let mut mediator = self.clone();
         for (key, value) in meta.and_then(|meta| json::members(meta).ok()).unwrap_or_default() {

@@ -14,6 +14,8 @@ pub struct Event {
     pub retry: Option<Duration>,
     /// Whether it had bytes that are not UTF-8.
     pub is_malformed: bool,
+    /// Whether its data is the URL for messages, with which a server of HTTP+SSE begins.
+    pub is_endpoint: bool,
 }
 
 /// Takes events out of the bytes of a stream.
@@ -66,6 +68,7 @@ impl Events {
                 }
                 self.event.data.push_str(value);
             }
+            "event" => self.event.is_endpoint = value == "endpoint",
             "id" => self.event.id = Some(value.to_owned()),
             "retry" => self.event.retry = value.parse().ok().map(Duration::from_millis),
             _ => {}

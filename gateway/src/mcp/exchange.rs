@@ -21,7 +21,7 @@ use super::catalog::Listed;
 use super::downstream::Downstream;
 use super::headers::{self, LAST_EVENT, SESSION, for_method};
 use super::lookup::{Lookup, LookupError};
-use super::reply::Reply;
+use super::reply::{Reply, may_have_run};
 use super::server::Server;
 use crate::answer::{json_response, refused};
 use crate::error::Failure;
@@ -114,6 +114,10 @@ impl Exchange {
     async fn admit(&mut self, message: ClientMessage) -> Option<String> {
         let server = self.server.clone();
         self.mediator.scope.agent = message.agent.clone().or(self.mediator.scope.agent.take());
+        if let Err(refusal) = server.upstream.admit(&self.mediator, &self.headers, &message) {
+            self.client.respond(json_response(refusal.0, refusal.body(message.id.as_ref())));
+            return None;
+        }
         let (listed, params) = match self.look_up(&message).await {
             Ok(listed) => listed.map(|(tool, params)| (Some(tool), params)).unwrap_or_default(),
             Err(response) => {
@@ -210,16 +214,15 @@ impl Exchange {
     }
 
     async fn forward(&mut self, method: Method, body: Option<Bytes>) -> Result<(), Failure> {
-        let server = self.server.clone();
-        let mut reply = self.wait(server.send(method, self.headers.clone(), body)).await?;
+        let (server, mediator) = (self.server.clone(), self.mediator.clone());
+        let mut reply = self.wait(server.send(&mediator, method, self.headers.clone(), body)).await?;
         let status = reply.status;
         reply.check_credentials(&server.name)?;
         if reply.is_stream() {
             self.client.stream(status, reply.headers.clone());
             return self.pump(reply).await;
         }
-        let may_have_run =
-            !status.is_client_error() || [StatusCode::REQUEST_TIMEOUT, StatusCode::CONFLICT].contains(&status);
+        let may_have_run = may_have_run(status);
         let text = self.wait(reply.whole()).await.map_err(|failure| Failure { may_have_run, ..failure })?;
         let body = match self.pending.take_if(|_| !status.is_success()) {
             // The status passes, since a client starts a new session after a 404.
@@ -272,8 +275,13 @@ impl Exchange {
             let mut headers = for_method(&self.headers, "");
             headers.insert(LAST_EVENT, last);
             drop(reply);
+            let mediator = self.mediator.clone();
             let resumed = self
-                .wait(sleep(pause.min(server.silence)).then(|()| server.send(Method::GET, headers, None)).map(Ok))
+                .wait(
+                    sleep(pause.min(server.silence))
+                        .then(|()| server.send(&mediator, Method::GET, headers, None))
+                        .map(Ok),
+                )
                 .await?;
             (reply, resumes) = (resumed.ok().filter(Reply::is_stream).ok_or(failure)?, resumes + 1);
         }
@@ -295,7 +303,9 @@ impl Exchange {
         }
         match self.mediator.on_server_message(&message).await {
             Delivery::Client(text) => return Some(text),
-            Delivery::Server(refusal) => notify(&self.server, for_method(&self.headers, ""), refusal).await,
+            Delivery::Server(refusal) => {
+                notify(&self.server, &self.mediator, for_method(&self.headers, ""), refusal).await
+            }
             Delivery::Nobody => {}
         }
         None
@@ -318,7 +328,7 @@ impl Exchange {
         self.client = Downstream::Closed;
         if needs_notice {
             let notice = json!({"jsonrpc": "2.0", "method": "notifications/cancelled", "params": params}).to_string();
-            notify(&self.server, for_method(&self.headers, "notifications/cancelled"), notice).await;
+            notify(&self.server, &self.mediator, for_method(&self.headers, "notifications/cancelled"), notice).await;
         }
     }
 }
@@ -328,8 +338,8 @@ fn responds_to(message: &Message<'_>, pending: &PendingRequest) -> bool {
 }
 
 /// Sends a message of the gateway's own, which has no response.
-async fn notify(server: &Server, headers: HeaderMap, message: String) {
-    let sent = timeout(NOTICE_TIMEOUT, server.send(Method::POST, headers, Some(message.into()))).await;
+async fn notify(server: &Server, mediator: &Mediator, headers: HeaderMap, message: String) {
+    let sent = timeout(NOTICE_TIMEOUT, server.send(mediator, Method::POST, headers, Some(message.into()))).await;
     if !sent.is_ok_and(|reply| reply.is_ok_and(|reply| reply.status.is_success())) {
         tracing::warn!(server = server.name, "the server did not accept a cancellation or a refusal");
     }

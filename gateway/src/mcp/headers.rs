@@ -12,7 +12,8 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 pub const SESSION: HeaderName = HeaderName::from_static("mcp-session-id");
 /// The last event that a resuming client has received.
 pub const LAST_EVENT: HeaderName = HeaderName::from_static("last-event-id");
-const VERSION: HeaderName = HeaderName::from_static("mcp-protocol-version");
+/// The protocol version that the handshake has settled.
+pub const VERSION: HeaderName = HeaderName::from_static("mcp-protocol-version");
 const METHOD: HeaderName = HeaderName::from_static("mcp-method");
 const NAME: HeaderName = HeaderName::from_static("mcp-name");
 const PARAM: &str = "mcp-param-";

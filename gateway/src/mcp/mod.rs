@@ -12,3 +12,4 @@ mod reply;
 pub mod route;
 pub mod server;
 pub mod sessions;
+mod upstream;

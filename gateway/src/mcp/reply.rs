@@ -1,9 +1,12 @@
-//! An MCP server's HTTP response: decoded, and without the gateway's secrets.
+//! An MCP server's response: decoded, and without the gateway's secrets.
 
 use std::collections::VecDeque;
+use std::sync::{Mutex, PoisonError};
 
 use assent_mcp::without_nan;
 use assent_sdk::json;
+use futures::StreamExt;
+use futures::stream::BoxStream;
 use hyper::header::{self, HeaderMap, HeaderValue};
 use reqwest::{Response, StatusCode};
 
@@ -16,6 +19,13 @@ use crate::web::body::Body;
 
 /// Longest message in either direction; it may contain images.
 pub const MESSAGE_BYTES_MAX: usize = 16 << 20;
+/// The error for a server that is configured with the wrong transport.
+pub const LEGACY_SERVER: &str = "the server speaks the HTTP+SSE transport of 2024-11-05; set transport = 'sse' for it in the gateway's configuration";
+
+/// A message without secrets, and its place in the queue of large messages.
+pub type Received = (String, Option<Ticket>);
+/// The messages of a stream that a bridge serves.
+pub type Messages = BoxStream<'static, Result<Received, Failure>>;
 
 /// A response. Dropping it closes its stream.
 pub struct Reply {
@@ -23,6 +33,19 @@ pub struct Reply {
     pub status: StatusCode,
     /// The headers that the client gets.
     pub headers: HeaderMap,
+    /// Whether a stream that begins like one of HTTP+SSE is an error. No response would ever arrive on it.
+    pub rejects_endpoint: bool,
+    source: Source,
+}
+
+enum Source {
+    Http(Box<HttpBody>),
+    Whole(Received),
+    /// The mutex is never locked; it only makes the reply `Sync`.
+    Bridged(Mutex<Messages>, Option<Ticket>),
+}
+
+struct HttpBody {
     content_type: String,
     body: Body,
     events: Events,
@@ -56,16 +79,28 @@ impl Reply {
                 "the response has the content encoding {coding}, which cannot be decoded"
             )));
         }
-        Ok(Reply {
-            status,
-            headers,
-            content_type,
-            body,
-            events: Events::default(),
-            ready: VecDeque::new(),
-            secrets,
-            ticket,
-        })
+        let body = HttpBody { content_type, body, events: Events::default(), ready: VecDeque::new(), secrets, ticket };
+        Ok(Reply { status, headers, rejects_endpoint: false, source: Source::Http(Box::new(body)) })
+    }
+
+    /// A bridge's response with a JSON body, which may be empty and has no secrets.
+    pub fn local(status: StatusCode, body: Received) -> Reply {
+        let media_type = (!body.0.is_empty()).then_some("application/json");
+        Reply::bridged(status, media_type, Source::Whole(body))
+    }
+
+    /// A bridge's stream.
+    pub fn stream(messages: Messages) -> Reply {
+        Reply::bridged(StatusCode::OK, Some("text/event-stream"), Source::Bridged(Mutex::new(messages), None))
+    }
+
+    fn bridged(status: StatusCode, media_type: Option<&'static str>, source: Source) -> Reply {
+        let headers = media_type.map(|media_type| (header::CONTENT_TYPE, HeaderValue::from_static(media_type)));
+        Reply { status, headers: headers.into_iter().collect(), rejects_endpoint: false, source }
+    }
+
+    fn has_type(&self, media_type: &str) -> bool {
+        self.headers.get(header::CONTENT_TYPE).is_some_and(|own| own.as_bytes().starts_with(media_type.as_bytes()))
     }
 
     /// Fails if the server has rejected the gateway's credentials. Only an operator can fix that, so it is also logged.
@@ -79,17 +114,72 @@ impl Reply {
 
     /// Whether it is a stream of messages.
     pub fn is_stream(&self) -> bool {
-        self.status.is_success() && self.content_type.starts_with("text/event-stream")
+        self.status.is_success() && self.has_type("text/event-stream")
+    }
+
+    /// Whether its body is JSON.
+    pub fn is_json(&self) -> bool {
+        self.has_type("application/json")
     }
 
     /// The next event of a stream; `None` at its end. It is cancel safe.
     pub async fn next(&mut self) -> Result<Option<Event>, Failure> {
+        match &mut self.source {
+            Source::Http(body) => {
+                let Some(event) = body.next().await? else { return Ok(None) };
+                if self.rejects_endpoint && event.is_endpoint {
+                    tracing::warn!("an MCP request failed: {LEGACY_SERVER}");
+                    return Err(Failure::not_done(LEGACY_SERVER));
+                }
+                self.rejects_endpoint &= event.data.is_empty();
+                Ok(Some(Event { data: cleaned(&body.secrets, &event.data), ..event }))
+            }
+            Source::Bridged(messages, held) => {
+                *held = None;
+                let next = messages.get_mut().unwrap_or_else(PoisonError::into_inner).next().await;
+                let Some((data, ticket)) = next.transpose()? else { return Ok(None) };
+                *held = ticket;
+                Ok(Some(Event { data, ..Event::default() }))
+            }
+            Source::Whole(_) => Ok(None),
+        }
+    }
+
+    /// The URL with which a stream of HTTP+SSE begins. It may contain secrets.
+    pub async fn endpoint(&mut self) -> Option<String> {
+        let Source::Http(body) = &mut self.source else { return None };
+        loop {
+            let event = body.next().await.ok()??;
+            if !event.data.is_empty() {
+                return event.is_endpoint.then_some(event.data);
+            }
+        }
+    }
+
+    /// The last event's place in the queue of large messages, for a caller that passes the event on.
+    pub fn take_ticket(&mut self) -> Option<Ticket> {
+        if let Source::Http(body) = &mut self.source { Some(body.ticket.take()) } else { None }
+    }
+
+    /// The whole body of a response that is no stream.
+    pub async fn whole(&mut self) -> Result<String, Failure> {
+        match &mut self.source {
+            Source::Http(body) => body.whole().await,
+            Source::Whole((text, _)) => Ok(std::mem::take(text)),
+            Source::Bridged(..) => Err(Failure::unknown("the response is a stream")),
+        }
+    }
+}
+
+impl HttpBody {
+    /// The next event, with any secrets in it.
+    async fn next(&mut self) -> Result<Option<Event>, Failure> {
         loop {
             if let Some(event) = self.ready.pop_front() {
                 return match event {
                     event if event.is_malformed => Err(Failure::unknown("the response is not UTF-8")),
                     event if event.data.len() > MESSAGE_BYTES_MAX => Err(too_long()),
-                    event => Ok(Some(Event { data: self.cleaned(&event.data), ..event })),
+                    event => Ok(Some(event)),
                 };
             }
             if self.events.waiting() > MESSAGE_BYTES_MAX {
@@ -101,8 +191,7 @@ impl Reply {
         }
     }
 
-    /// The whole body of a response that is no stream.
-    pub async fn whole(&mut self) -> Result<String, Failure> {
+    async fn whole(&mut self) -> Result<String, Failure> {
         let mut bytes = Vec::new();
         while let Some(more) = self.body.next().await.map_err(Failure::unknown)? {
             if bytes.len() + more.len() > MESSAGE_BYTES_MAX {
@@ -112,17 +201,24 @@ impl Reply {
             bytes.extend_from_slice(&more);
         }
         let text = content::decode(&bytes, content::charset(&self.content_type));
-        Ok(self.cleaned(&text.ok_or_else(|| Failure::unknown("the response is not valid text in its charset"))?))
-    }
-
-    /// The text without secrets, and with Python's `NaN` as the `null` that clients read.
-    fn cleaned(&self, text: &str) -> String {
-        let text = text.trim_start_matches('\u{feff}').trim();
-        let repaired = (!json::is_valid(text)).then(|| String::from_utf8(without_nan(text.as_bytes())).ok()).flatten();
-        self.secrets.scrub(repaired.as_deref().filter(|repaired| json::is_valid(repaired)).unwrap_or(text))
+        let text = text.ok_or_else(|| Failure::unknown("the response is not valid text in its charset"))?;
+        Ok(cleaned(&self.secrets, &text))
     }
 }
 
-fn too_long() -> Failure {
+/// A server's text without secrets, and with Python's `NaN` as the `null` that clients read.
+pub fn cleaned(secrets: &Secrets, text: &str) -> String {
+    let text = text.trim_start_matches('\u{feff}').trim();
+    let repaired = (!json::is_valid(text)).then(|| String::from_utf8(without_nan(text.as_bytes())).ok()).flatten();
+    secrets.scrub(repaired.as_deref().filter(|repaired| json::is_valid(repaired)).unwrap_or(text))
+}
+
+/// Whether a request that got this status may have had an effect.
+pub fn may_have_run(status: StatusCode) -> bool {
+    !status.is_client_error() || [StatusCode::REQUEST_TIMEOUT, StatusCode::CONFLICT].contains(&status)
+}
+
+/// The failure of a message that is too long.
+pub fn too_long() -> Failure {
     Failure::unknown(format!("a message is longer than the limit of {MESSAGE_BYTES_MAX} bytes"))
 }

@@ -5,6 +5,7 @@ pub mod file;
 pub mod http;
 pub mod invocation;
 pub mod placement;
+pub mod program;
 pub mod search;
 pub mod shell;
 pub mod sql;

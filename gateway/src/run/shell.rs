@@ -1,11 +1,9 @@
 //! The `shell` executor: programs. Each argument stays within one word of the command, no shell reads the words, and the system limits what a program
 //! uses.
 
-use std::collections::BTreeMap;
-use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
-use std::process::{ExitStatus, Stdio};
+use std::process::ExitStatus;
 use std::time::Duration;
 
 use assent_platform::process_group::ProcessGroup;
@@ -18,14 +16,13 @@ use tokio::time::{Instant, sleep_until};
 
 use super::content::text_or_base64;
 use super::invocation::{Invocation, RunResult, raw};
+use super::program::Program;
 use crate::arguments::Arguments;
 use crate::config::tools::ShellSettings;
 use crate::error::{Failure, GatewayError};
-use crate::secrets::Secret;
 use crate::setup::Setup;
 use crate::template::{Template, is_identifier};
 
-const PATH: &str = "/usr/local/bin:/usr/bin:/bin";
 /// How long output is still read after the program has exited: a process that it left behind may hold the pipes open.
 const LINGER: Duration = Duration::from_secs(1);
 
@@ -34,11 +31,8 @@ pub struct Shell {
     /// The gateway's own binary, which sets the limits and then becomes the program.
     launcher: PathBuf,
     limits: Vec<String>,
-    program: String,
+    program: Program,
     words: Vec<Template>,
-    directory: PathBuf,
-    environment: BTreeMap<String, String>,
-    secret_environment: Vec<(String, Secret)>,
     input: Option<String>,
 }
 
@@ -59,45 +53,24 @@ impl Shell {
         let program = program.fill(&Arguments::default());
         let program =
             program.map_err(|_| GatewayError("command: an argument must not choose the program".to_owned()))?;
-        let directory = setup.path(&settings.folder);
-        if !directory.is_dir() {
-            return Err(GatewayError(format!("folder: {} is not a directory", directory.display())));
-        }
+        let program =
+            Program::new(setup, program, &settings.folder, &settings.environment, &settings.secret_environment)?;
         let launcher = assent_platform::own_executable();
         let launcher = launcher.map_err(|error| GatewayError(format!("cannot find the gateway's binary: {error}")))?;
         let limits =
             [("--cpu", setup.time.as_secs()), ("--memory", settings.memory_bytes), ("--file", settings.file_bytes)];
-        let secret = |(name, path): (&String, &PathBuf)| match settings.environment.contains_key(name) {
-            true => Err(GatewayError(format!("the variable {name} is configured twice"))),
-            false => Ok((name.clone(), setup.secret(path)?)),
-        };
         Ok(Shell {
             launcher,
             limits: limits.iter().flat_map(|(flag, most)| [(*flag).to_owned(), most.to_string()]).collect(),
             program,
             words: words.collect(),
-            directory,
-            environment: settings.environment.clone(),
-            secret_environment: settings.secret_environment.iter().map(secret).collect::<Result<_, _>>()?,
             input: settings.input.clone(),
         })
     }
 
-    fn name(&self) -> &str {
-        self.program.rsplit('/').next().unwrap_or(&self.program)
-    }
-
     /// Checks that the program exists and is executable.
     pub fn check(&self) -> Result<(), GatewayError> {
-        let path =
-            if self.program.contains('/') { "" } else { self.environment.get("PATH").map_or(PATH, String::as_str) };
-        let mut candidates =
-            path.split(':').filter_map(|directory| self.directory.join(directory).join(&self.program).metadata().ok());
-        if candidates.any(|file| file.is_file() && file.permissions().mode() & 0o111 != 0) {
-            return Ok(());
-        }
-        let place = if path.is_empty() { String::new() } else { format!(" in the tool's PATH, {path}") };
-        Err(GatewayError(format!("command: there is no executable {}{place}", self.program)))
+        self.program.check()
     }
 
     /// The arguments that the command has placeholders for.
@@ -107,7 +80,7 @@ impl Shell {
 
     /// Runs the program for one call.
     pub async fn run(&self, invocation: &Invocation) -> RunResult {
-        let (words, name) = (words(&self.words, &invocation.arguments)?, self.name());
+        let (words, name) = (words(&self.words, &invocation.arguments)?, self.program.name());
         let input = match &self.input {
             Some(argument) => invocation.arguments.scalar(argument)?,
             None => format!("{}\n", invocation.arguments.to_json()),
@@ -115,14 +88,8 @@ impl Shell {
         // The launcher prefixes its own error with this, and the program never sees it.
         let marker = Client::request_id().map_err(|error| error.to_string())?;
         let mut command = Command::new(&self.launcher);
-        command.arg("limited").args(&self.limits).args(["--marker", &marker, "--", &self.program]).args(words);
-        command.env_clear().env("PATH", PATH).envs(&self.environment);
-        for (variable, secret) in &self.secret_environment {
-            command.env(variable, secret.read()?);
-        }
-        command.current_dir(&self.directory).process_group(0).kill_on_drop(true);
-        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let child = command.spawn().map_err(|error| format!("cannot start {name}: {error}"))?;
+        command.arg("limited").args(&self.limits).args(["--marker", &marker, "--", &self.program.path]).args(words);
+        let (child, _) = self.program.spawn(&mut command)?;
         invocation.label("tool-output", name);
         let (mut stdout, mut stderr) = (Vec::new(), Vec::new());
         let ended = supervise(child, &input, (&mut stdout, &mut stderr), invocation).await;

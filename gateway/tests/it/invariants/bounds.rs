@@ -9,8 +9,9 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 use super::clients::{http, request, say};
+use super::mcp_bridge::servers;
 use super::rig::{Options, PATIENCE, Rig, eventually};
-use super::routes::{Route, members};
+use super::routes::{BRIDGED, Route, members};
 
 const MIB: usize = 1 << 20;
 
@@ -18,12 +19,18 @@ const MIB: usize = 1 << 20;
 async fn oversized_arguments_and_results_fail_on_every_route() {
     let config = "tools.one.http.url = 'http://UPSTREAM/bomb'\ntools.two.sql.sqlite = 'data.db'\ntools.three.sql.postgres = 'db.url'
         tools.four.shell = { command = ['yes'], folder = '.' }\ntools.five.file = { root = 'data', action = 'list' }";
-    let rig = Rig::start(Options { config, has_postgres: true, has_replicas: true, ..Options::default() }).await;
+    let rig = Rig::start(Options {
+        config: &(servers("") + config),
+        has_postgres: true,
+        has_replicas: true,
+        ..Options::default()
+    })
+    .await;
     rig.store("long", &"x".repeat(10 * MIB)).await;
     let (mut relay, plain) = (rig.relay(), members("plain", "ok"));
     let long = format!(r#"{{{plain},"text":"{}"}}"#, "x".repeat(10 * (256 << 10)));
     let deep = format!(r#"{{{plain},"deep":{}{}}}"#, "[".repeat(100_000), "]".repeat(100_000));
-    for route in Route::all() {
+    for route in Route::all().into_iter().chain(BRIDGED) {
         let reply = rig.send(&mut relay, route, &long).await;
         assert!(!reply.is_done && reply.text.contains("limit"), "{route:?}: {reply:?}");
         assert!(!rig.send(&mut relay, route, &deep).await.is_done, "{route:?}");

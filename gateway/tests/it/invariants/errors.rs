@@ -96,6 +96,12 @@ async fn check_opens_everything_that_the_configuration_names() {
         ("tools.x.http = { url = 'https://orders.test/', secrets = { unused = 'key' } }", "{secret:NAME}"),
         ("tools.x = { private_networks = [], http.url = 'http://127.0.0.1:1/' }", "private network"),
         ("tools.x = { private_networks = [], sql.sqlite = 'data.db' }", "no effect"),
+        ("mcp.x.seconds = 3", "exactly one of `url` and `stdio`"),
+        ("mcp.x.stdio.command = ['no-such-program']", "no-such-program"),
+        ("mcp.x.stdio = { command = ['sh'], secret_environment = { KEY = 'missing.key' } }", "missing.key"),
+        ("mcp.x = { stdio.command = ['sh'], ca = 'key' }", "ca has no effect"),
+        ("mcp.x = { stdio.command = ['sh'], sessions = 0 }", "sessions must be between"),
+        ("mcp.x = { url = 'https://tickets.test/', sessions = 3 }", "no effect with streamable HTTP"),
         (
             "mcp.x = { url = 'https://tickets.test/', secret_headers = { authorization = 'missing.header' } }",
             "missing.header",

@@ -6,6 +6,7 @@ mod clients;
 mod errors;
 mod guard;
 mod intact;
+mod mcp_bridge;
 mod mcp_http;
 mod one_reading;
 mod recorded;

@@ -4,8 +4,9 @@ use serde_json::json;
 
 use super::clients::envoy::attribute_context::{HeaderMap, HttpRequest, RawHeader};
 use super::clients::request;
+use super::mcp_bridge::servers;
 use super::rig::{Options, Rig};
-use super::routes::{Route, members, proxied};
+use super::routes::{BRIDGED, Route, members, proxied};
 
 /// The rules name `amount` without needing it, so that only its ambiguity can stop a call.
 const AMOUNT: &str = r#"
@@ -14,9 +15,16 @@ const AMOUNT: &str = r#"
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ambiguous_arguments_run_on_no_route() {
-    let rig = Rig::start(Options { rules: AMOUNT, has_postgres: true, has_replicas: true, ..Options::default() }).await;
+    let rig = Rig::start(Options {
+        rules: AMOUNT,
+        config: &servers(""),
+        has_postgres: true,
+        has_replicas: true,
+        ..Options::default()
+    })
+    .await;
     let mut relay = rig.relay();
-    for route in Route::all() {
+    for route in Route::all().into_iter().chain(BRIDGED) {
         // The gateway's own executors keep every digit.
         let keeps_digits = matches!(route, Route::Call(_) | Route::Envelope(_));
         for (more, may_run) in [
@@ -37,7 +45,7 @@ async fn ambiguous_arguments_run_on_no_route() {
             assert_eq!((reply.is_done, redeemed), (may_run, usize::from(may_run)), "{route:?} {more}: {reply:?}");
         }
     }
-    assert_eq!(rig.upstream_saw("mcp tools/call"), 2);
+    assert_eq!(rig.upstream_saw("mcp tools/call"), 4);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

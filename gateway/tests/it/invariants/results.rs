@@ -3,8 +3,9 @@
 use serde_json::json;
 
 use super::clients::request;
+use super::mcp_bridge::servers;
 use super::rig::{Options, Rig};
-use super::routes::{Route, members};
+use super::routes::{BRIDGED, Route, members};
 
 const CARD: &str = "4111111111111111";
 const REDACT: &str = r#"
@@ -20,19 +21,27 @@ fn label_of(route: Route) -> (&'static str, &'static str) {
         Route::Call("search") => ("rag", "docs"),
         Route::McpHttp => ("tool-output", "t"),
         Route::McpStdio => ("tool-output", "prod"),
+        Route::McpBridged(server) => ("tool-output", server),
         _ => panic!("which label do the results of {route:?} have?"),
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_result_and_error_is_labelled_redacted_and_recorded() {
-    let rig = Rig::start(Options { rules: REDACT, has_postgres: true, has_replicas: true, ..Options::default() }).await;
+    let rig = Rig::start(Options {
+        rules: REDACT,
+        config: &servers(""),
+        has_postgres: true,
+        has_replicas: true,
+        ..Options::default()
+    })
+    .await;
     rig.store("card", &format!("card {CARD} declined")).await;
     let mut relay = rig.relay();
-    for route in Route::with_results() {
+    for route in Route::with_results().into_iter().chain(BRIDGED) {
         let more: &[&str] = match route {
             Route::McpHttp => &["error", "notify", "error-500", "page-502", "gzip"],
-            Route::McpStdio => &["error", "notify", "log-line"],
+            Route::McpStdio | Route::McpBridged(_) => &["error", "notify", "log-line"],
             _ => &[],
         };
         for how in ["ok", "fail"].iter().chain(more) {
@@ -61,8 +70,8 @@ async fn an_encoding_hides_nothing_from_redaction() {
     let rig = Rig::start(Options {
         rules: REDACT,
         has_postgres: true,
-        config: BYTES,
         has_replicas: true,
+        config: &(servers("") + BYTES),
         ..Options::default()
     })
     .await;
@@ -103,7 +112,7 @@ async fn an_encoding_hides_nothing_from_redaction() {
         );
     }
     let mut relay = rig.relay();
-    for route in [Route::McpHttp, Route::McpStdio] {
+    for route in [Route::McpHttp, Route::McpStdio].into_iter().chain(BRIDGED) {
         let reply = rig.send(&mut relay, route, &format!("{{{}}}", members("plain", "image"))).await;
         assert!(reply.text.contains("withheld") && !reply.text.contains("hello"), "{route:?}: {reply:?}");
     }
@@ -131,10 +140,10 @@ async fn an_error_page_taints_the_run_and_a_resource_is_recorded_in_it() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_request_for_input_is_redacted_as_its_own_decision_says() {
     let rules = REDACT.replace("toolClass: tools", "tool: mcp/elicitation/create");
-    let rig = Rig::start(Options { rules: &rules, ..Options::default() }).await;
+    let rig = Rig::start(Options { rules: &rules, config: &servers(""), ..Options::default() }).await;
     rig.store("card", &format!("charge {CARD}?")).await;
     let mut relay = rig.relay();
-    for route in [Route::McpHttp, Route::McpStdio] {
+    for route in [Route::McpHttp, Route::McpStdio].into_iter().chain(BRIDGED) {
         let reply = rig.send(&mut relay, route, &format!("{{{}}}", members("card", "input"))).await;
         assert!(
             reply.text.contains("charge [redacted]?") && reply.text.contains("input_required"),

@@ -4,6 +4,7 @@ use std::process::Command;
 
 use super::clients::envoy::attribute_context::HttpRequest;
 use super::clients::{Relay, say};
+use super::mcp_bridge::Session;
 use super::rig::Rig;
 
 /// The tools of the rig, each with the key of its executor in the configuration.
@@ -24,9 +25,14 @@ pub enum Route {
     Envelope(&'static str),
     McpHttp,
     McpStdio,
+    /// A stdio or HTTP+SSE server behind the gateway, in a new session.
+    McpBridged(&'static str),
     Opa,
     Envoy,
 }
+
+/// These need `mcp_bridge::servers` in the configuration.
+pub const BRIDGED: [Route; 2] = [Route::McpBridged("program"), Route::McpBridged("legacy")];
 
 impl Route {
     /// The routes on which a result passes through the guard.
@@ -79,6 +85,12 @@ impl Rig {
             }
             Route::McpHttp => mcp(self.post("/mcp/t", say(1, arguments)).await.1),
             Route::McpStdio => mcp(relay.ask(&say(1, arguments))),
+            Route::McpBridged(server) => {
+                let session = Session::open(self, server).await;
+                let (_, text) = session.post(say(1, arguments)).await;
+                session.close().await;
+                mcp(text)
+            }
             Route::Opa => {
                 let (_, text) = self
                     .post("/v1/data/assent/decision", format!(r#"{{"input":{{"tool":"say","args":{arguments}}}}}"#))

@@ -3,8 +3,9 @@
 use serde_json::json;
 
 use super::clients::{http, request, say};
+use super::mcp_bridge::servers;
 use super::rig::{Options, Rig, credential};
-use super::routes::{Route, members};
+use super::routes::{BRIDGED, Route, members};
 use crate::sql::secret;
 use crate::{SUBJECT, TENANT, until};
 
@@ -21,7 +22,7 @@ mcp.tls = { url = "https://UPSTREAM/s/unknown-secret-4/mcp", environment = "prod
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_executor_reveals_a_secret_that_comes_back() {
     let rig = Rig::start(Options {
-        config: CONFIG,
+        config: &(servers("") + CONFIG),
         secrets: &SECRETS,
         has_postgres: true,
         has_replicas: true,
@@ -41,9 +42,12 @@ async fn no_executor_reveals_a_secret_that_comes_back() {
     rig.store("echo", &format!("got {}.", echoed.join(" "))).await;
     let (mut relay, mut seen) = (rig.relay(), String::new());
     // `assent mcp` holds no credential of its server.
-    for route in Route::with_results().into_iter().filter(|route| *route != Route::McpStdio) {
-        let more: &[&str] =
-            if route == Route::McpHttp { &["error", "error-500", "page-502", "notify", "gzip"] } else { &[] };
+    for route in Route::with_results().into_iter().filter(|route| *route != Route::McpStdio).chain(BRIDGED) {
+        let more: &[&str] = match route {
+            Route::McpHttp => &["error", "error-500", "page-502", "notify", "gzip"],
+            Route::McpBridged(_) => &["error", "notify"],
+            _ => &[],
+        };
         for how in ["ok", "fail"].iter().chain(more) {
             let reply = rig.send(&mut relay, route, &format!("{{{}}}", members("echo", how))).await;
             assert!(reply.text.contains("got [secret] [secret]"), "{route:?} {how}: {reply:?}");

@@ -1,0 +1,134 @@
+//! HTTP requests to an MCP server.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use hyper::header::{self, HeaderMap, HeaderValue};
+use reqwest::{Method, StatusCode};
+use tokio::time::timeout;
+use url::Url;
+
+use crate::arguments::Arguments;
+use crate::config::Config;
+use crate::config::mcp::McpSettings;
+use crate::error::{Failure, GatewayError};
+use crate::large::LargeQueue;
+use crate::mcp::headers::{SESSION, VERSION};
+use crate::mcp::reply::{LEGACY_SERVER, Reply};
+use crate::secrets::Secrets;
+use crate::setup::Setup;
+use crate::web::client::authority;
+use crate::web::service::{REDIRECTS_MAX, Service, ServiceSettings, redirect_target};
+
+/// How long a server that has refused a POST may take to show that it speaks HTTP+SSE.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A server with a URL.
+pub struct Remote {
+    /// Its name in the configuration.
+    pub name: String,
+    service: Service,
+    secrets: Secrets,
+    large_replies: LargeQueue,
+}
+
+impl Remote {
+    /// Validates the settings and opens their secrets.
+    pub fn new(config: &Config, setup: &Setup<'_>, name: &str, settings: &McpSettings) -> Result<Remote, GatewayError> {
+        let service = ServiceSettings {
+            url: &settings.url,
+            headers: &settings.headers,
+            secret_headers: &settings.secret_headers,
+            secrets: &settings.secrets,
+            secret_origins: &[],
+            ca: settings.ca.as_deref(),
+            networks: settings.private_networks.as_ref().unwrap_or(&config.private_networks),
+        };
+        let service = Service::new(setup, &service)?;
+        if service.template.arguments().next().is_some() {
+            return Err(GatewayError(
+                "url: an MCP server's URL has placeholders only for secrets, {secret:NAME}".to_owned(),
+            ));
+        }
+        Ok(Remote { name: name.to_owned(), service, secrets: setup.secrets.clone(), large_replies: LargeQueue::new() })
+    }
+
+    /// Checks the address, without sending a request.
+    pub fn check(&self) -> Result<(), GatewayError> {
+        self.service.check()
+    }
+
+    /// Sends a request of streamable HTTP. A server that speaks HTTP+SSE instead is an error.
+    pub async fn send(&self, method: Method, headers: HeaderMap, body: Option<Bytes>) -> Result<Reply, Failure> {
+        let is_post = method == Method::POST;
+        // A server that speaks both transports may also name its endpoint to a client that has completed the handshake.
+        let is_first = !headers.contains_key(SESSION) && (is_post || !headers.contains_key(VERSION));
+        let (mut reply, _) = self.request(method, self.url()?, headers, body).await?;
+        reply.rejects_endpoint = is_first;
+        let has_no_route = reply.status == StatusCode::METHOD_NOT_ALLOWED
+            || (reply.status == StatusCode::NOT_FOUND && !reply.is_json());
+        if is_first && is_post && has_no_route && matches!(timeout(PROBE_TIMEOUT, self.listen()).await, Ok(Ok(_))) {
+            tracing::warn!(server = self.name, "{LEGACY_SERVER}");
+            return Err(Failure::not_done(LEGACY_SERVER));
+        }
+        Ok(reply)
+    }
+
+    /// Opens a stream of HTTP+SSE, and returns it with the URL for its messages.
+    pub async fn listen(&self) -> Result<(Reply, Url), Failure> {
+        let headers = HeaderMap::from_iter([(header::ACCEPT, HeaderValue::from_static("text/event-stream"))]);
+        let (mut reply, url) = self.request(Method::GET, self.url()?, headers, None).await?;
+        let (name, status) = (&self.name, reply.status);
+        reply.check_credentials(name)?;
+        let endpoint = if reply.is_stream() { reply.endpoint().await } else { None };
+        let endpoint = endpoint.ok_or_else(|| {
+            let advice = "correct its url, or remove `transport` if it speaks streamable HTTP";
+            format!("{name} opened no stream of HTTP+SSE ({status}); {advice}")
+        })?;
+        // The messages carry the credentials.
+        let endpoint = url.join(endpoint.trim()).ok().and_then(|url| crate::url_syntax::parse(url.as_str()).ok());
+        let endpoint = endpoint.filter(|endpoint| endpoint.origin() == url.origin());
+        Ok((reply, endpoint.ok_or_else(|| format!("{name} names an endpoint outside the origin of its url"))?))
+    }
+
+    fn url(&self) -> Result<Url, String> {
+        self.service.url(&Arguments::default(), false)
+    }
+
+    /// Sends a request, and returns the reply with its URL. A redirect that asks for the same request within the origin is followed, as when a
+    /// final slash is missing.
+    pub async fn request(
+        &self,
+        method: Method,
+        mut url: Url,
+        mut headers: HeaderMap,
+        body: Option<Bytes>,
+    ) -> Result<(Reply, Url), Failure> {
+        headers.entry(header::ACCEPT).or_insert(HeaderValue::from_static("application/json, text/event-stream"));
+        headers.insert(header::ACCEPT_ENCODING, HeaderValue::from_static("identity"));
+        if body.is_some() {
+            headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        }
+        for _ in 0..=REDIRECTS_MAX {
+            let response = self.service.send(method.clone(), &url, headers.clone(), body.clone()).await?;
+            let status = response.status();
+            match redirect_target(&url, &response) {
+                Some(next) if next.origin() == url.origin() && matches!(status.as_u16(), 307 | 308) => url = next,
+                next if status.is_redirection() => {
+                    let target =
+                        next.map(|next| format!(" to {}://{}", next.scheme(), authority(&next))).unwrap_or_default();
+                    let message =
+                        format!("{} redirects ({status}){target}, which is not followed; correct its url", self.name);
+                    return Err(Failure {
+                        // Servers send these after they have processed a request.
+                        may_have_run: matches!(status.as_u16(), 302 | 303),
+                        message: self.secrets.scrub(&message),
+                        output: None,
+                    });
+                }
+                _ => return Ok((Reply::new(response, self.secrets.clone(), self.large_replies.ticket())?, url)),
+            }
+        }
+        Err(format!("{} redirects more than {REDIRECTS_MAX} times", self.name).into())
+    }
+}
