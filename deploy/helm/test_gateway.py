@@ -91,6 +91,25 @@ class Service(unittest.TestCase):
             {"ports": [{"port": "https"}], "from": MOST["gateway"]["networkPolicy"]["clients"]}, own["ingress"]
         )
 
+    def test_the_service_has_affinity_if_a_server_needs_it(self) -> None:
+        url = 'url = "https://a.example/sse"'
+        cases: list[tuple[Values, bool]] = [
+            ({"config": '[mcp.a.stdio]\ncommand = ["a"]'}, True),
+            ({"config": '[mcp.a]\nstdio = { command = ["a"] }'}, True),
+            ({"config": 'mcp.a."stdio".command = ["a"]'}, True),
+            ({"config": f'# Old.\n[mcp.a]\n{url}\ntransport = "sse"'}, True),
+            ({"config": f"mcp.a = {{ {url}, transport='sse' }}"}, True),
+            ({"config": f'[mcp.a]\n{url}\n# transport = "sse"'}, False),
+            ({"config": '[tools.a.shell]\ncommand = ["a", "--stdio"]\nfolder = "."'}, False),
+            ({"config": '[mcp.a.stdio]\ncommand = ["a"]', "sessionAffinity": "None"}, False),
+            ({"sessionAffinity": "ClientIP"}, True),
+        ]
+        for gateway, has_affinity in cases:
+            with self.subTest(gateway=gateway):
+                service = one(render(merged(MOST, {"gateway": gateway})), "Service", GATEWAY)
+                self.assertEqual(service["spec"].get("sessionAffinity"), "ClientIP" if has_affinity else None)
+                kubernetes_validate.validate(service, "1.30", strict=True)
+
     def test_prometheus_finds_the_metrics(self) -> None:
         manifests = render(MOST)
         monitor, service = one(manifests, "ServiceMonitor", GATEWAY)["spec"], one(manifests, "Service", GATEWAY)

@@ -280,6 +280,8 @@ gateway:
   callers: []
   # The rest of gateway.toml: further top-level keys, then the tools and MCP servers.
   config: ""
+  # The service's affinity, ClientIP or None. Default: ClientIP if config has a stdio or HTTP+SSE server, whose sessions exist on one replica.
+  sessionAffinity: ""
   # An existing secret with the tools' credentials, mounted at /tools.
   toolsSecret: ""
   # An existing secret with ca.crt, tls.crt and tls.key, for both the service's TLS and the connection to the nodes. Default: cert-manager issues one.

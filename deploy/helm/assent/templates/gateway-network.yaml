@@ -9,6 +9,15 @@ metadata:
     {{- include "assent.labels" . | nindent 4 }}
     app.kubernetes.io/component: gateway
 spec:
+  {{- /* A session of a stdio or HTTP+SSE server exists on one replica. */}}
+  {{- $needsAffinity := regexMatch "(?m)^[^#\n]*((^|[^-\\w])stdio[\"']?\\s*[\\].=]|\\btransport[\"']?\\s*=\\s*[\"']+sse)" ($gateway.config | default "") }}
+  {{- if eq ($gateway.sessionAffinity | default (ternary "ClientIP" "None" $needsAffinity)) "ClientIP" }}
+  sessionAffinity: ClientIP
+  sessionAffinityConfig:
+    clientIP:
+      # The longest `idle_seconds` of a session.
+      timeoutSeconds: 86400
+  {{- end }}
   selector:
     {{- include "assent.gatewaySelector" . | nindent 4 }}
   ports:
