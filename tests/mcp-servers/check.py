@@ -34,6 +34,8 @@ VARIES = re.compile(
 )
 # Of each side of a difference.
 SHOWN = 400
+# The gateway passes no variable on, and Node.js may be anywhere.
+PATH = {"PATH": os.environ["PATH"]}
 
 
 class Site(http.server.SimpleHTTPRequestHandler):
@@ -102,21 +104,26 @@ class Check:
 
     @contextlib.contextmanager
     def reached(self, server: Server, name: str | None) -> Iterator[Json]:
-        """How a client reaches the server; through the gateway when there is a name and the server listens."""
-        if not server.http:
+        """How a client reaches the server; through `assent mcp` or the gateway when there is a name."""
+        if not server.gateway:
             yield self.start(server, name)
             return
-        start, port = self.start(server, None), free_port()
+        reached = start = self.start(server, None)
+        command = [start["command"], *start["args"]]
+        variables = ", ".join(f"{key} = {json.dumps(value)}" for key, value in {**start["env"], **PATH}.items())
+        settings = f"stdio = {{ command = {json.dumps(command)}, environment = {{ {variables} }} }}"
         with contextlib.ExitStack() as running:
-            env = {**os.environ, **start["env"], "PORT": str(port)}
-            running.enter_context(ended([start["command"], *start["args"]], env, port, self.work))
-            url = f"http://127.0.0.1:{port}/mcp"
-            if name:
-                url = running.enter_context(self.gateway(name, url))
-            yield {"url": url}
+            if server.path:
+                port = free_port()
+                running.enter_context(
+                    ended(command, {**os.environ, **start["env"], "PORT": str(port)}, port, self.work)
+                )
+                reached = {"url": f"http://127.0.0.1:{port}{server.path}"}
+                settings = f'url = "{reached["url"]}"' + ('\ntransport = "sse"' if server.path == "/sse" else "")
+            yield {"url": running.enter_context(self.gateway(name, settings))} if name else reached
 
     @contextlib.contextmanager
-    def gateway(self, name: str, url: str) -> Iterator[str]:
+    def gateway(self, name: str, settings: str) -> Iterator[str]:
         """A gateway that asks the user's own node, as the agent there."""
         env = {"PATH": os.environ["PATH"], "XDG_DATA_HOME": str(self.home)}
         subprocess.run([self.assent, "local", "--environment", name], check=True, env=env, stdout=subprocess.DEVNULL)
@@ -130,7 +137,7 @@ ledger = "{node}/client.toml"
 token_file = "{node}/agent.token"
 private_networks = ["127.0.0.1"]
 [mcp.{name}]
-url = "{url}"
+{settings}
 """)
         command = [str(self.assent.with_name("assent-gateway")), "run", "--config", str(config)]
         with ended(command, env, port, self.work):
@@ -139,11 +146,12 @@ url = "{url}"
     def drive(self, client: str, server: Server, name: str | None) -> Json:
         """What the client got."""
         with self.reached(server, name) as reached:
-            return self.drive_at(client, server, reached)
+            # The gateway makes a client fall back to `initialize`, so the direct one starts with it.
+            return self.drive_at(client, server, reached, "legacy" if server.gateway and not name else "auto")
 
-    def drive_at(self, client: str, server: Server, reached: Json) -> Json:
+    def drive_at(self, client: str, server: Server, reached: Json, mode: str) -> Json:
         roots = [{"uri": self.folder.as_uri(), "name": "Wurzel ü"}]
-        told = json.dumps({"server": reached, "roots": roots, "steps": server.steps})
+        told = json.dumps({"server": reached, "roots": roots, "steps": server.steps, "mode": mode})
         program = ["node", f"{self.work}/node/client.js"] if client == "typescript" else [sys.executable, "client.py"]
         with open(self.work / "servers.log", "a") as log:
             done = subprocess.run(program, input=told, stdout=subprocess.PIPE, stderr=log, text=True, timeout=300)
@@ -160,9 +168,12 @@ url = "{url}"
                 self.fault(f"this step is to {'fail' if step['fails'] else 'work'}: {what}", alone, governed)
             elif alone != governed:
                 self.fault(what, alone, governed)
-        if not server.http and "2026-07-28" not in direct["hello"]:
+        if not server.gateway and "2026-07-28" not in direct["hello"]:
             # In the response to `initialize`, `assent mcp` announces its own tools/list_changed.
             announce_list_changes(direct["hello"])
+        if server.gateway:
+            # The gateway stops the server, so the client need not wait for it.
+            direct["ends"] = True
         for part in ("hello", "events", "ends"):
             if direct[part] != through[part]:
                 self.fault(part, direct[part], through[part])

@@ -3,6 +3,7 @@
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client } from "@modelcontextprotocol/sdk/client/index.js";
+import { SSEClientTransport } from "@modelcontextprotocol/sdk/client/sse.js";
 import { StdioClientTransport } from "@modelcontextprotocol/sdk/client/stdio.js";
 import { StreamableHTTPClientTransport } from "@modelcontextprotocol/sdk/client/streamableHttp.js";
 import { InMemoryTaskStore } from "@modelcontextprotocol/sdk/experimental/tasks";
@@ -73,7 +74,8 @@ async function take({ method, params, cancel }) {
 }
 
 const { url } = server;
-await client.connect(url ? new StreamableHTTPClientTransport(new URL(url)) : new StdioClientTransport(server));
+const Remote = url?.endsWith("/sse") ? SSEClientTransport : StreamableHTTPClientTransport;
+await client.connect(url ? new Remote(new URL(url)) : new StdioClientTransport(server));
 const hello = [client.getServerVersion(), client.getServerCapabilities(), client.getInstructions()];
 const answers = [];
 for (const step of steps) answers.push(await take(step));

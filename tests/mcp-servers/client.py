@@ -9,6 +9,7 @@ from typing import Any
 import anyio
 import httpx2
 from mcp import Client, MCPError, StdioServerParameters, types
+from mcp.client.sse import sse_client
 from mcp.client.streamable_http import streamable_http_client
 from pydantic import BaseModel
 
@@ -22,6 +23,8 @@ def plain(value: Any) -> Any:
 
 def http_transport(url: str) -> Any:
     """Sends `initialized` only once the event stream is open. The library does both concurrently and may miss notifications."""
+    if url.endswith("/sse"):
+        return sse_client(url)
     is_open = asyncio.Event()
 
     async def before(request: httpx2.Request) -> None:
@@ -39,7 +42,7 @@ def http_transport(url: str) -> Any:
 class Session:
     """One connection to a server."""
 
-    def __init__(self, server: Json, roots: list[Json]) -> None:
+    def __init__(self, server: Json, roots: list[Json], mode: str) -> None:
         async def note(message: Any) -> None:
             # Progress is noted with its call; that of a call that was given up may come or not.
             if not isinstance(message, types.ProgressNotification):
@@ -60,6 +63,7 @@ class Session:
 
         self.client = Client(
             http_transport(server["url"]) if "url" in server else StdioServerParameters(**server),
+            mode=mode,
             message_handler=note,
             list_roots_callback=list_roots,
             sampling_callback=sample,
@@ -103,7 +107,7 @@ class Session:
 
 async def main() -> None:
     told = json.load(sys.stdin)
-    session = Session(told["server"], told["roots"])
+    session = Session(told["server"], told["roots"], told["mode"])
     async with session.client as client:
         hello = [client.protocol_version, client.server_info, client.server_capabilities, client.instructions]
         answers = [await session.take(step) for step in told["steps"]]

@@ -23,8 +23,10 @@ class Server:
     command: list[str]
     steps: list[Json]
     env: dict[str, str] = field(default_factory=dict)
-    # Whether it listens on $PORT instead of its standard input.
-    http: bool = False
+    # The path at which it listens on $PORT, instead of its standard input: /mcp, or /sse for HTTP+SSE.
+    path: str = ""
+    # Whether it is reached through the gateway instead of `assent mcp`.
+    gateway: bool = False
     prepare: Callable[[Path], None] = lambda folder: None
 
 
@@ -154,9 +156,8 @@ def everything(folder: Path) -> Server:
     )
 
 
-def everything_over_http(folder: Path) -> Server:
-    server = everything(folder)
-    return replace(server, command=[*server.command, "streamableHttp"], http=True)
+def listening(server: Server, transport: str, path: str) -> Server:
+    return replace(server, command=[*server.command, transport], path=path, gateway=True)
 
 
 def fetch(site: str) -> Server:
@@ -214,11 +215,16 @@ def git(folder: Path) -> Server:
 
 def all_in(folder: Path, site: str) -> dict[str, Server]:
     """All of them, with their files in `folder` and a `site` to read."""
-    return {
+    programs = {
         "filesystem": filesystem(folder),
         "memory": memory(folder),
         "everything": everything(folder),
-        "everything-http": everything_over_http(folder),
         "fetch": fetch(site),
         "git": git(folder),
+    }
+    return {
+        **programs,
+        **{f"{name}-gateway": replace(server, gateway=True) for name, server in programs.items()},
+        "everything-gateway-http": listening(everything(folder), "streamableHttp", "/mcp"),
+        "everything-gateway-sse": listening(everything(folder), "sse", "/sse"),
     }
