@@ -11,9 +11,11 @@ use crate::certificate;
 use crate::config::Config;
 use crate::error::GatewayError;
 use crate::gateway::{at, open_ledger};
+use crate::mcp::combined::endpoint::Endpoint;
 use crate::mcp::server::Server;
 use crate::run::tool::Tool;
 use crate::secrets::Secrets;
+use crate::web::origins::Origins;
 
 /// How long the ledger may take to answer.
 const LEDGER_TIMEOUT: Duration = Duration::from_secs(5);
@@ -27,6 +29,8 @@ pub async fn run(config: &Config, secrets: &Secrets, is_offline: bool) -> Result
             "session_key_file",
             config.session_key_file.iter().try_for_each(|file| secrets.open(config.path(file)).map(drop)),
         ),
+        at("origins", Origins::parse(&config.origins).map(drop).map_err(GatewayError)),
+        at("policy_file", Endpoint::new(config).map(drop)),
         at("tls", certificate::acceptor(config, secrets).map(drop)),
         at(
             "telemetry",

@@ -13,11 +13,13 @@ use crate::config::Config;
 use crate::enforce::Enforcer;
 use crate::error::GatewayError;
 use crate::ledger::TracedLedger;
+use crate::mcp::combined::endpoint::Endpoint;
 use crate::mcp::server::Server;
 use crate::mcp::sessions::SessionSigner;
 use crate::run::tool::Tool;
 use crate::secrets::{Secret, Secrets};
 use crate::traced;
+use crate::web::origins::Origins;
 
 /// A running gateway.
 pub struct Gateway {
@@ -31,6 +33,10 @@ pub struct Gateway {
     pub enforcer: Enforcer,
     /// MCP servers, by name.
     pub servers: BTreeMap<String, Arc<Server>>,
+    /// The combined MCP endpoint.
+    pub endpoint: Endpoint,
+    /// The setting `origins`.
+    pub origins: Origins,
     /// Binds MCP sessions to their callers; absent when there is only one caller.
     pub sessions: Option<SessionSigner>,
     /// The limits on concurrent work.
@@ -82,6 +88,8 @@ impl Gateway {
                 Arc::new(at(&format!("mcp.{name}"), Server::new(&config, secrets, name, settings))?),
             );
         }
+        let endpoint = at("policy_file", Endpoint::new(&config))?;
+        let origins = at("origins", Origins::parse(&config.origins).map_err(GatewayError))?;
         let shared = match (&config.session_key_file, token, &config.tls) {
             (Some(file), ..) => Some(at("session_key_file", secrets.open(config.path(file)))?),
             (None, None, Some(tls)) => Some(at("tls", secrets.open(config.path(&tls.key)))?),
@@ -90,7 +98,18 @@ impl Gateway {
         let sessions = matches!(callers, Callers::Many(..)).then(|| SessionSigner::new(shared));
         let (mut ledger, enforcer) = (TracedLedger::new(&config.name, ledger), Enforcer::new(tools, secrets.clone()));
         ledger.redeems_as_gateway = config.redeem_as_gateway;
-        Ok(Gateway { config, callers, ledger, enforcer, servers, sessions, capacity: Capacity::of_process(), tracer })
+        Ok(Gateway {
+            config,
+            callers,
+            ledger,
+            enforcer,
+            servers,
+            endpoint,
+            origins,
+            sessions,
+            capacity: Capacity::of_process(),
+            tracer,
+        })
     }
 
     /// The scope of a subject's calls in the gateway's environment.

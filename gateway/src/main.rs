@@ -24,6 +24,7 @@ mod log;
 mod mcp;
 mod metrics;
 mod opa;
+mod pages;
 mod request;
 mod routes;
 mod run;

@@ -60,7 +60,10 @@ pub fn single_header(headers: &HeaderMap, name: &str) -> Result<Option<String>, 
 /// The caller that sends a request, with the end user of its header. A web page in a browser on this machine is never one.
 pub async fn caller(gateway: &Gateway, headers: &HeaderMap, body: &mut Body) -> Result<Caller, BadRequest> {
     if headers.contains_key(header::ORIGIN) {
-        return Err(BadRequest(StatusCode::FORBIDDEN, "requests from web pages are not accepted".to_owned()));
+        return Err(BadRequest(
+            StatusCode::FORBIDDEN,
+            "requests from this web page are not accepted; list its origin in `origins`".to_owned(),
+        ));
     }
     let authorization = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
     let caller = gateway.callers.of(&gateway.ledger, authorization).await;

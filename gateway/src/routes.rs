@@ -11,10 +11,9 @@ use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get, post};
 
-use crate::address::{is_loopback, split_port};
 use crate::answer::refused;
 use crate::gateway::Gateway;
-use crate::{call, dare, mcp, metrics, opa, traced};
+use crate::{call, dare, mcp, metrics, opa, pages, traced};
 
 /// How long the ledger may take to answer a readiness probe.
 const READY_TIMEOUT: Duration = Duration::from_secs(2);
@@ -27,6 +26,8 @@ pub fn router(gateway: Arc<Gateway>) -> Router {
         .route("/v1/dare/tool-request", post(dare::handle))
         .route("/v1/data/{*path}", post(opa::handle))
         .layer(from_fn_with_state(gateway.tracer.clone(), traced::door))
+        .route("/mcp", any(mcp::combined::route::handle))
+        .route("/mcp/", any(mcp::combined::route::handle))
         .route("/mcp/{server}", any(mcp::route::handle))
         .layer(from_fn_with_state(gateway.clone(), check_host))
         .layer(from_fn_with_state(gateway.ledger.metrics.clone(), metrics::observe))
@@ -34,12 +35,13 @@ pub fn router(gateway: Arc<Gateway>) -> Router {
         .fallback(|| async {
             refused(
                 StatusCode::NOT_FOUND,
-                "no such route; the routes are /v1/call, /v1/answer, /v1/dare/tool-request, /v1/data/PATH and /mcp/SERVER",
+                "no such route; the routes are /v1/call, /v1/answer, /v1/dare/tool-request, /v1/data/PATH, /mcp and /mcp/SERVER",
             )
         })
         .method_not_allowed_fallback(|| async {
             refused(StatusCode::METHOD_NOT_ALLOWED, "this route does not support this method")
         })
+        .layer(from_fn_with_state(gateway.clone(), pages::admit))
         .with_state(gateway)
 }
 
@@ -58,11 +60,8 @@ fn health() -> Router<Arc<Gateway>> {
 async fn check_host(State(gateway): State<Arc<Gateway>>, request: Request, next: Next) -> Response {
     let config = &gateway.config;
     let is_checked = (config.subject.is_some() && config.tls.is_none()) || !config.hosts.is_empty();
-    let is_ours = |host: &str| {
-        is_loopback(host) || config.hosts.iter().any(|own| split_port(own).0.eq_ignore_ascii_case(split_port(host).0))
-    };
     let headers = request.headers().get_all(header::HOST).iter().map(|host| host.to_str().unwrap_or_default());
-    if is_checked && !headers.chain(request.uri().host()).all(is_ours) {
+    if is_checked && !headers.chain(request.uri().host()).all(|host| config.is_own_host(host)) {
         let message = "the Host header names another server; call 127.0.0.1 or localhost, or list the name in `hosts`";
         return refused(StatusCode::FORBIDDEN, message);
     }

@@ -11,7 +11,7 @@ use super::mediator::Mediator;
 const ARGUMENT: &str = "assent_answer";
 
 /// Removes the answer from a call's arguments.
-pub(super) fn take_answer(arguments: &mut String) -> Option<String> {
+pub fn take_answer(arguments: &mut String) -> Option<String> {
     let members = arguments.contains(ARGUMENT).then(|| json::members(arguments).ok()).flatten()?;
     let (_, answer) = members.iter().find(|(name, _)| name == ARGUMENT)?;
     let answer = serde_json::from_str(answer.get()).map_or_else(|_| answer.get().to_owned(), Option::unwrap_or_default);
@@ -25,17 +25,23 @@ impl Mediator {
     pub(super) async fn permit_tool(&self, call: &CallRequest, answer: Option<&str>) -> Result<Permit, Rejection> {
         let decision = self.guard.decide(&self.scope, call, &v1::EvaluateRequest::default()).await?;
         let has_question = !decision.response.question.is_empty();
-        let (approval_id, message) = match self.guard.permit_decided(&self.scope, call, decision).await {
-            Err(Rejection::Waits { approval_id, message }) if has_question => (approval_id, message),
-            decided => return decided,
-        };
-        let message = match answer.filter(|answer| !answer.is_empty()) {
+        match self.guard.permit_decided(&self.scope, call, decision).await {
+            Err(Rejection::Waits { approval_id, message }) if has_question => Err(Rejection::Waits {
+                message: self.answer_question(&approval_id, &message, answer).await,
+                approval_id,
+            }),
+            decided => decided,
+        }
+    }
+
+    /// Records the answer to a waiting call's question, if there is one. Returns the call's `message` with what the model should do next.
+    pub async fn answer_question(&self, approval_id: &str, message: &str, answer: Option<&str>) -> String {
+        match answer.filter(|answer| !answer.is_empty()) {
             None => format!("{message} To answer, repeat the call with the additional string argument `{ARGUMENT}`."),
-            Some(answer) => match self.guard.answer(&self.scope, &approval_id, answer).await {
-                Ok(()) => format!("The approvers have your answer. {}", told::waits(&approval_id)),
+            Some(answer) => match self.guard.answer(&self.scope, approval_id, answer).await {
+                Ok(()) => format!("The approvers have your answer. {}", told::waits(approval_id)),
                 Err(error) => format!("Your answer was not recorded: {error}. {message}"),
             },
-        };
-        Err(Rejection::Waits { approval_id, message })
+        }
     }
 }

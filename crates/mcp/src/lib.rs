@@ -18,6 +18,7 @@ mod request;
 mod server_messages;
 pub mod stdio;
 
+pub use answers::take_answer;
 pub use content::{
     SALVAGED_BYTES, cancelled, client_info, inner_requests, is_done, is_not_begun, is_task, protocol_error, refusal,
     salvaged_id, tool_error, traceparent, with_result,

@@ -12,7 +12,7 @@ use assent_sdk::guard::is_name;
 use assent_telemetry::Settings as Telemetry;
 use serde::Deserialize;
 
-use crate::address::{Networks, is_loopback};
+use crate::address::{Networks, is_loopback, split_port};
 use crate::error::GatewayError;
 use mcp::McpSettings;
 use tools::ToolSettings;
@@ -57,6 +57,15 @@ pub struct Config {
     /// Accepted `Host` names other than this machine's.
     #[serde(default)]
     pub hosts: Vec<String>,
+    /// The origins of web pages that may call, other than the gateway's own.
+    #[serde(default)]
+    pub origins: Vec<String>,
+    /// A copy of the environment's policy, which describes the tools to MCP clients.
+    #[serde(default)]
+    pub policy_file: Option<PathBuf>,
+    /// The MCP server whose names `/mcp` offers without a prefix.
+    #[serde(default)]
+    pub unprefixed_server: Option<String>,
     /// Seconds after which an idle connection is closed. Default: 300.
     #[serde(default = "idle_seconds")]
     pub idle_seconds: u64,
@@ -202,6 +211,9 @@ impl Config {
     }
 
     fn check_values(&self) -> Result<(), String> {
+        if let Some(name) = self.unprefixed_server.as_ref().filter(|name| !self.mcp.contains_key(*name)) {
+            return Err(format!("unprefixed_server: there is no [mcp.{name}]"));
+        }
         let mut names = vec![("name".to_owned(), &self.name), ("environment".to_owned(), &self.environment)];
         let mut seconds = vec![("idle_seconds".to_owned(), self.idle_seconds)];
         for (name, server) in &self.mcp {
@@ -216,6 +228,11 @@ impl Config {
             Some((key, _)) => Err(format!("{key} must be between 1 and {SECONDS_MAX}")),
             None => Ok(()),
         }
+    }
+
+    /// Whether a host, with or without a port, is this machine or is listed in `hosts`.
+    pub fn is_own_host(&self, host: &str) -> bool {
+        is_loopback(host) || self.hosts.iter().any(|own| split_port(own).0.eq_ignore_ascii_case(split_port(host).0))
     }
 
     /// Resolves a path that the file names.
@@ -254,6 +271,7 @@ mod tests {
             ("tools.x.seconds = 0", "tools.x.seconds"),
             ("mcp.\"a b\".url = \"http://a\"", "mcp.a b.environment"),
             ("envoy = \"0.0.0.0:1\"", "envoy"),
+            ("unprefixed_server = 'wiki'", "no [mcp.wiki]"),
             ("envoy = \"localhost\"", "host:port"),
             (
                 "tools.x.http = { headers = { authorization = \"inline\" }, uri = \"\" }",

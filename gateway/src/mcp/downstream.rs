@@ -10,6 +10,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::events::written;
 use crate::answer::json_response;
+use crate::config::Config;
 
 /// Events that wait for a slow client. Each may be as long as a message.
 const EVENTS_AHEAD: usize = 2;
@@ -17,6 +18,13 @@ const EVENTS_AHEAD: usize = 2;
 const SEND_TIMEOUT: Duration = Duration::from_secs(60);
 /// A comment, which clients ignore.
 const KEEP_ALIVE: &str = ":\n\n";
+/// Longest interval between two of them.
+const KEEP_ALIVE_MAX: Duration = Duration::from_secs(15);
+
+/// The silence after which a stream needs a keep-alive comment.
+pub fn keep_alive_interval(config: &Config) -> Duration {
+    KEEP_ALIVE_MAX.min(Duration::from_secs(config.idle_seconds) / 3)
+}
 
 /// The state of the response.
 pub enum Downstream {

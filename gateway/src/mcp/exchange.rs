@@ -18,7 +18,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::cancellations;
 use super::catalog::Listed;
-use super::downstream::Downstream;
+use super::downstream::{Downstream, keep_alive_interval};
 use super::headers::{self, LAST_EVENT, SESSION, for_method};
 use super::lookup::{Lookup, LookupError};
 use super::reply::{Reply, may_have_run};
@@ -29,13 +29,11 @@ use crate::gateway::Gateway;
 use crate::traced;
 
 /// The JSON-RPC error for headers that disagree with the message.
-const HEADER_MISMATCH: i32 = -32020;
+pub const HEADER_MISMATCH: i32 = -32020;
 /// How often a stream that breaks off is resumed.
 const RESUMES_MAX: usize = 10;
 /// The pause before a stream is resumed, unless the server names one.
 const RESUME_AFTER: Duration = Duration::from_secs(1);
-/// Longest interval between two keep-alive comments.
-const KEEP_ALIVE_MAX: Duration = Duration::from_secs(15);
 /// How long a message of the gateway's own may take: a cancellation or a refusal.
 const NOTICE_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -72,7 +70,7 @@ impl Exchange {
         Exchange {
             mediator,
             cancellations: server.cancellations.subscribe(),
-            keep_alive: KEEP_ALIVE_MAX.min(Duration::from_secs(gateway.config.idle_seconds) / 3),
+            keep_alive: keep_alive_interval(&gateway.config),
             shutdown: if is_open_ended { capacity.stopping.clone() } else { capacity.aborted.clone() },
             server,
             headers,
@@ -136,9 +134,12 @@ impl Exchange {
         let admission = match self.mediator.admit(&message, listed.as_ref()).await {
             Ok(admission) => admission,
             Err(response) => {
-                self.client.respond(
-                    response.map_or(StatusCode::ACCEPTED.into_response(), |text| json_response(StatusCode::OK, text)),
-                );
+                // From 2026-07-28 on, an unknown method has its own status.
+                let is_unknown = message.call.is_some() && !message.is_tool_call();
+                let is_stateless = headers::cancels_by_closing(&self.headers);
+                let status = if is_unknown && is_stateless { StatusCode::NOT_FOUND } else { StatusCode::OK };
+                self.client
+                    .respond(response.map_or(StatusCode::ACCEPTED.into_response(), |text| json_response(status, text)));
                 return None;
             }
         };

@@ -14,8 +14,10 @@ pub const SESSION: HeaderName = HeaderName::from_static("mcp-session-id");
 pub const LAST_EVENT: HeaderName = HeaderName::from_static("last-event-id");
 /// The protocol version that the handshake has settled.
 pub const VERSION: HeaderName = HeaderName::from_static("mcp-protocol-version");
-const METHOD: HeaderName = HeaderName::from_static("mcp-method");
-const NAME: HeaderName = HeaderName::from_static("mcp-name");
+/// The message's method.
+pub const METHOD: HeaderName = HeaderName::from_static("mcp-method");
+/// The name or URI in the message.
+pub const NAME: HeaderName = HeaderName::from_static("mcp-name");
 const PARAM: &str = "mcp-param-";
 /// The first protocol version in which a client cancels a request by closing its stream.
 const STATELESS_VERSION: &str = "2026-07-28";
@@ -48,7 +50,8 @@ pub fn decoded(value: &HeaderValue) -> Option<String> {
     }
 }
 
-fn encoded(text: &str) -> Option<HeaderValue> {
+/// The inverse of [`decoded`].
+pub fn encoded(text: &str) -> Option<HeaderValue> {
     let is_plain =
         text.bytes().all(|byte| (b' '..=b'~').contains(&byte)) && text.trim() == text && !text.starts_with("=?");
     if is_plain { text.parse().ok() } else { format!("=?base64?{}?=", BASE64.encode(text)).parse().ok() }

@@ -119,7 +119,7 @@ fn protocol_params(call: &str) -> Map<String, Value> {
 }
 
 /// The result of the only request of a reply, however it is sent.
-async fn result_of(mut reply: Reply) -> Option<String> {
+pub async fn result_of(mut reply: Reply) -> Option<String> {
     loop {
         let text = if reply.is_stream() { reply.next().await.ok()??.data } else { reply.whole().await.ok()? };
         match Message::read(&text).map(|message| message.kind) {

@@ -3,6 +3,7 @@
 
 mod cancellations;
 mod catalog;
+pub mod combined;
 mod downstream;
 mod events;
 mod exchange;

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use assent_mcp::{
-    ClientMessage, Message, MessageError, PARSE_ERROR, protocol_error, salvaged_id, text_of, without_halves,
+    ClientMessage, Mediator, Message, MessageError, PARSE_ERROR, protocol_error, salvaged_id, text_of, without_halves,
 };
 use assent_sdk::v1;
+use assent_telemetry::TraceContext;
 use axum::body::Body;
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
@@ -16,15 +17,31 @@ use super::downstream::Downstream;
 use super::exchange::Exchange;
 use super::headers::{self, SESSION};
 use super::reply::MESSAGE_BYTES_MAX;
+use super::server::Server;
 use super::sessions;
 use crate::answer::{json_response, refused};
 use crate::callers::Caller;
 use crate::gateway::Gateway;
+use crate::large::Ticket;
 use crate::request::{self, BadRequest};
 use crate::traced;
 
 /// The header that names a request's run.
-const RUN: &str = "assent-run";
+pub const RUN: &str = "assent-run";
+
+/// A client's request as one server gets it.
+pub struct Forwarded {
+    /// The HTTP method.
+    pub method: Method,
+    /// The headers for the server.
+    pub headers: HeaderMap,
+    /// The message of a POST.
+    pub message: Option<ClientMessage>,
+    /// The request's place in a trace.
+    pub parent: Option<TraceContext>,
+    /// The message's place in the queue of large ones.
+    pub ticket: Option<Ticket>,
+}
 
 /// Answers a request of an MCP client.
 pub async fn handle(
@@ -46,47 +63,15 @@ pub async fn handle(
     let mut mediator = mediator.map_err(|error| BadRequest::new(error.to_string()))?;
     mediator.scope.agent = client;
     let mut ticket = server.large_requests.ticket();
-    let message = match method {
-        Method::POST => match read_message(request::bytes(body, MESSAGE_BYTES_MAX, Some(&mut ticket)).await?) {
-            Ok(message) => Some(message),
-            Err(error) => return Ok(json_response(StatusCode::BAD_REQUEST, error)),
-        },
-        Method::GET | Method::DELETE => None,
-        _ => {
-            return Err(BadRequest(
-                StatusCode::METHOD_NOT_ALLOWED,
-                "an MCP server supports only POST, GET and DELETE".to_owned(),
-            ));
-        }
+    let message = match read(&method, body, &mut ticket).await? {
+        Ok(message) => message,
+        Err(error) => return Ok(json_response(StatusCode::BAD_REQUEST, error)),
     };
-    let is_open_ended =
-        method == Method::GET || message.as_ref().is_some_and(|message| message.method == "subscriptions/listen");
-    let slot = match if is_open_ended { gateway.capacity.stream() } else { gateway.capacity.call().await } {
-        Ok(slot) => slot,
-        Err(overloaded) => return Ok(overloaded.response()),
-    };
-    let parent = message.as_ref().map(|message| traced::of_message(&headers, message.text.as_bytes()));
+    let parent = message.as_ref().and_then(|message| traced::of_message(&headers, message.text.as_bytes()));
     let is_handshake = message.as_ref().is_some_and(|message| message.method == "initialize");
     let agent = message.as_ref().and_then(|message| message.agent.clone());
-    let (sender, response) = tokio::sync::oneshot::channel();
-    let exchange =
-        Exchange::new(&gateway, server.clone(), mediator, passed, Downstream::Waiting(sender), is_open_ended);
-    let tracer = gateway.tracer.clone();
-    // A separate task, so that a client that leaves does not leave its call unrecorded.
-    tokio::spawn(async move {
-        let (_slot, _ticket, running) = (slot, ticket, exchange.run(method, message));
-        match parent {
-            Some(parent) => traced::serve(&tracer, parent, running).await,
-            None => running.await,
-        }
-    });
-    let crashed = || {
-        refused(
-            StatusCode::INTERNAL_SERVER_ERROR,
-            "the gateway had an internal error; the ledger lists the open intents",
-        )
-    };
-    let mut response = response.await.unwrap_or_else(|_| crashed());
+    let forwarded = Forwarded { method, headers: passed, message, parent, ticket: Some(ticket) };
+    let mut response = exchange(&gateway, &server, mediator, forwarded).await;
     let agent = agent.filter(|_| response.status().is_success());
     let id = match (response.headers_mut().remove(SESSION), resumed) {
         (Some(session), Some((known, id))) if session == known => Some(id),
@@ -98,8 +83,50 @@ pub async fn handle(
     Ok(response)
 }
 
+/// Runs a request's exchange with a server. The response has the server's own session id.
+pub async fn exchange(gateway: &Gateway, server: &Arc<Server>, mediator: Mediator, forwarded: Forwarded) -> Response {
+    let Forwarded { method, headers, message, parent, ticket } = forwarded;
+    let is_open_ended =
+        method == Method::GET || message.as_ref().is_some_and(|message| message.method == "subscriptions/listen");
+    let slot = match if is_open_ended { gateway.capacity.stream() } else { gateway.capacity.call().await } {
+        Ok(slot) => slot,
+        Err(overloaded) => return overloaded.response(),
+    };
+    let (sender, response) = tokio::sync::oneshot::channel();
+    let exchange =
+        Exchange::new(gateway, server.clone(), mediator, headers, Downstream::Waiting(sender), is_open_ended);
+    let tracer = gateway.tracer.clone();
+    // A separate task, so that a client that leaves does not leave its call unrecorded.
+    tokio::spawn(async move {
+        let (_slot, _ticket, is_traced, running) = (slot, ticket, message.is_some(), exchange.run(method, message));
+        if is_traced { traced::serve(&tracer, parent, running).await } else { running.await }
+    });
+    response.await.unwrap_or_else(|_| crashed())
+}
+
+/// The response when a request's task has panicked.
+pub fn crashed() -> Response {
+    refused(StatusCode::INTERNAL_SERVER_ERROR, "the gateway had an internal error; the ledger lists the open intents")
+}
+
+/// The message of a POST. The inner error is a JSON-RPC response.
+pub async fn read(
+    method: &Method,
+    body: Body,
+    ticket: &mut Ticket,
+) -> Result<Result<Option<ClientMessage>, String>, BadRequest> {
+    match *method {
+        Method::POST => Ok(read_message(request::bytes(body, MESSAGE_BYTES_MAX, Some(ticket)).await?).map(Some)),
+        Method::GET | Method::DELETE => Ok(Ok(None)),
+        _ => Err(BadRequest(
+            StatusCode::METHOD_NOT_ALLOWED,
+            "an MCP server supports only POST, GET and DELETE".to_owned(),
+        )),
+    }
+}
+
 /// Replaces the client's session id with the server's, and returns the client's name.
-async fn open_session(
+pub async fn open_session(
     gateway: &Gateway,
     caller: &Caller,
     server: &str,

@@ -1,6 +1,7 @@
 //! Invariant: a tool of the gateway runs only when the ledger allows it, and once.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, reason = "tests")]
 
+mod combined;
 mod conformance;
 mod conformance_state;
 mod conversations;

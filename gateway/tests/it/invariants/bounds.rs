@@ -68,9 +68,12 @@ async fn oversized_arguments_and_results_fail_on_every_route() {
 async fn oversized_mcp_messages_fail_their_request_only() {
     let rig = Rig::start(Options::default()).await;
     assert_eq!(rig.post("/mcp/t", say(1, &format!(r#"{{"text":"{}"}}"#, "x".repeat(160 * MIB)))).await.0, 413);
+    assert_eq!(rig.post("/mcp", " ".repeat(17 * MIB)).await.0, 413);
     for how in ["long", "stream"] {
-        let (_, response) = rig.post("/mcp/t", say(1, &json!({"how": how, "mebibytes": 160}).to_string())).await;
-        assert!(response.contains("limit of 16777216 bytes"), "{how}: {response:.999}");
+        let call = say(1, &json!({"how": how, "mebibytes": 160}).to_string());
+        for (_, response) in [rig.post("/mcp", call.replace("say", "t__say")).await, rig.post("/mcp/t", call).await] {
+            assert!(response.contains("limit of 16777216 bytes"), "{how}: {response:.999}");
+        }
     }
     // Ten times as many as the gateway holds at once, in each direction.
     let (long, reply) = (bytes::Bytes::from(vec![b' '; 17 * MIB]), say(1, r#"{"how":"long","mebibytes":17}"#));

@@ -26,7 +26,7 @@ async fn ambiguous_arguments_run_on_no_route() {
     let mut relay = rig.relay();
     for route in Route::all().into_iter().chain(BRIDGED) {
         // The gateway's own executors keep every digit.
-        let keeps_digits = matches!(route, Route::Call(_) | Route::Envelope(_));
+        let keeps_digits = matches!(route, Route::Call(_) | Route::Envelope(_) | Route::McpOwn(_));
         for (more, may_run) in [
             (r#""amount":1000"#, false),
             (r#""amount":9999,"amount":1"#, false),
@@ -64,7 +64,7 @@ async fn an_ambiguous_envelope_reaches_no_server() {
         format!(r#"{{"jsonrpc":"2.0","id":1,"Method":"tools/call","params":{{"name":"undeclared",{arguments}}}}}"#),
     ] {
         let (status, over_http) = rig.post("/mcp/t", message.clone()).await;
-        for response in [over_http, relay.ask(&message)] {
+        for response in [over_http, rig.post("/mcp", message.replace("say", "t__say")).await.1, relay.ask(&message)] {
             assert!(
                 status == 400 && response.contains("not forwarded") && response.contains(r#""id":1"#),
                 "{message}: {response}"
@@ -74,6 +74,10 @@ async fn an_ambiguous_envelope_reaches_no_server() {
     let call = request(1, "tools/call", &format!(r#"{{"name":"say",{arguments}}}"#));
     let response = rig.request("/mcp/t", call).header("mcp-name", "undeclared").send().await.unwrap();
     assert_eq!((response.status().as_u16(), rig.upstream_saw("mcp tools/call")), (400, 0));
+    for name in ["t__say", "http"] {
+        let call = request(1, "tools/call", &format!(r#"{{"name":"{name}",{arguments}}}"#));
+        assert_eq!(rig.request("/mcp", call).header("mcp-name", "say").send().await.unwrap().status(), 400);
+    }
 
     for body in [r#"{"tool":"file","tool":"http"}"#, r#"{"tool":"http","Tool":"file"}"#] {
         assert_eq!(rig.post("/v1/call", body).await.0, 400, "{body}");

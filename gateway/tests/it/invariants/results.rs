@@ -19,7 +19,8 @@ fn label_of(route: Route) -> (&'static str, &'static str) {
         Route::Call("shell") => ("tool-output", "sh"),
         Route::Call("postgres") => ("tool-output", "postgres"),
         Route::Call("search") => ("rag", "docs"),
-        Route::McpHttp => ("tool-output", "t"),
+        Route::McpOwn(tool) => label_of(Route::Call(tool)),
+        Route::McpHttp | Route::McpCombined | Route::McpStateless => ("tool-output", "t"),
         Route::McpStdio => ("tool-output", "prod"),
         Route::McpBridged(server) => ("tool-output", server),
         _ => panic!("which label do the results of {route:?} have?"),
@@ -40,7 +41,9 @@ async fn every_result_and_error_is_labelled_redacted_and_recorded() {
     let mut relay = rig.relay();
     for route in Route::with_results().into_iter().chain(BRIDGED) {
         let more: &[&str] = match route {
-            Route::McpHttp => &["error", "notify", "error-500", "page-502", "gzip"],
+            Route::McpHttp | Route::McpCombined => &["error", "notify", "error-500", "page-502", "gzip"],
+            // Such a client gets no log messages unless it requests them.
+            Route::McpStateless => &["error", "error-500", "page-502", "gzip"],
             Route::McpStdio | Route::McpBridged(_) => &["error", "notify", "log-line"],
             _ => &[],
         };
@@ -112,7 +115,7 @@ async fn an_encoding_hides_nothing_from_redaction() {
         );
     }
     let mut relay = rig.relay();
-    for route in [Route::McpHttp, Route::McpStdio].into_iter().chain(BRIDGED) {
+    for route in [Route::McpHttp, Route::McpCombined, Route::McpStateless, Route::McpStdio].into_iter().chain(BRIDGED) {
         let reply = rig.send(&mut relay, route, &format!("{{{}}}", members("plain", "image"))).await;
         assert!(reply.text.contains("withheld") && !reply.text.contains("hello"), "{route:?}: {reply:?}");
     }
@@ -143,7 +146,7 @@ async fn a_request_for_input_is_redacted_as_its_own_decision_says() {
     let rig = Rig::start(Options { rules: &rules, config: &servers(""), ..Options::default() }).await;
     rig.store("card", &format!("charge {CARD}?")).await;
     let mut relay = rig.relay();
-    for route in [Route::McpHttp, Route::McpStdio].into_iter().chain(BRIDGED) {
+    for route in [Route::McpHttp, Route::McpCombined, Route::McpStateless, Route::McpStdio].into_iter().chain(BRIDGED) {
         let reply = rig.send(&mut relay, route, &format!("{{{}}}", members("card", "input"))).await;
         assert!(
             reply.text.contains("charge [redacted]?") && reply.text.contains("input_required"),

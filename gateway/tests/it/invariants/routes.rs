@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use super::clients::envoy::attribute_context::HttpRequest;
-use super::clients::{Relay, say};
+use super::clients::{Relay, request, say};
 use super::mcp_bridge::Session;
 use super::rig::Rig;
 
@@ -17,6 +17,10 @@ pub const EXECUTORS: [(&str, &str); 6] = [
     ("search", "search"),
 ];
 
+/// The `_meta` of a request in the stateless protocol version.
+const STATELESS_META: &str =
+    r#"{"io.modelcontextprotocol/protocolVersion":"2026-07-28","io.modelcontextprotocol/clientCapabilities":{}}"#;
+
 /// An entry point, and for `/v1/call` the tool.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Route {
@@ -24,6 +28,12 @@ pub enum Route {
     Token(&'static str),
     Envelope(&'static str),
     McpHttp,
+    /// A server's tool at `/mcp`, in a session.
+    McpCombined,
+    /// The same in the stateless protocol version.
+    McpStateless,
+    /// One of the gateway's own tools at `/mcp`.
+    McpOwn(&'static str),
     McpStdio,
     /// A stdio or HTTP+SSE server behind the gateway, in a new session.
     McpBridged(&'static str),
@@ -39,8 +49,8 @@ impl Route {
     pub fn with_results() -> Vec<Route> {
         EXECUTORS
             .iter()
-            .map(|(tool, _)| Route::Call(tool))
-            .chain([Route::Envelope("http"), Route::McpHttp, Route::McpStdio])
+            .flat_map(|(tool, _)| [Route::Call(tool), Route::McpOwn(tool)])
+            .chain([Route::Envelope("http"), Route::McpHttp, Route::McpCombined, Route::McpStateless, Route::McpStdio])
             .collect()
     }
 
@@ -84,6 +94,19 @@ impl Rig {
                 Reply { is_done: text.contains(r#""status":"success""#), text }
             }
             Route::McpHttp => mcp(self.post("/mcp/t", say(1, arguments)).await.1),
+            Route::McpCombined | Route::McpOwn(_) => {
+                let opened = self.request("/mcp", request(1, "initialize", "{}")).send().await.unwrap();
+                let name = if let Route::McpOwn(tool) = route { tool } else { "t__say" };
+                let call = request(2, "tools/call", &format!(r#"{{"name":"{name}","arguments":{arguments}}}"#));
+                let call = self.request("/mcp", call).header("mcp-session-id", &opened.headers()["mcp-session-id"]);
+                mcp(call.send().await.unwrap().text().await.unwrap())
+            }
+            Route::McpStateless => {
+                let params = format!(r#"{{"name":"t__say","arguments":{arguments},"_meta":{STATELESS_META}}}"#);
+                let call = self.request("/mcp", request(1, "tools/call", &params)).header("mcp-name", "t__say");
+                let call = call.header("mcp-protocol-version", "2026-07-28").header("mcp-method", "tools/call");
+                mcp(call.send().await.unwrap().text().await.unwrap())
+            }
             Route::McpStdio => mcp(relay.ask(&say(1, arguments))),
             Route::McpBridged(server) => {
                 let session = Session::open(self, server).await;

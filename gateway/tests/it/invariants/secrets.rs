@@ -44,7 +44,8 @@ async fn no_executor_reveals_a_secret_that_comes_back() {
     // `assent mcp` holds no credential of its server.
     for route in Route::with_results().into_iter().filter(|route| *route != Route::McpStdio).chain(BRIDGED) {
         let more: &[&str] = match route {
-            Route::McpHttp => &["error", "error-500", "page-502", "notify", "gzip"],
+            Route::McpHttp | Route::McpCombined => &["error", "error-500", "page-502", "notify", "gzip"],
+            Route::McpStateless => &["error", "error-500", "page-502", "gzip"],
             Route::McpBridged(_) => &["error", "notify"],
             _ => &[],
         };
@@ -56,6 +57,9 @@ async fn no_executor_reveals_a_secret_that_comes_back() {
     }
     seen += &rig.post("/mcp/t", request(1, "resources/read", r#"{"uri":"echo"}"#)).await.1;
     seen += &rig.post("/mcp/tls", request(1, "tools/list", "{}")).await.1;
+    seen += &rig.post("/mcp", request(1, "resources/read", r#"{"uri":"assent:t:echo"}"#)).await.1;
+    seen += &rig.post("/mcp", request(1, "tools/call", r#"{"name":"tls__say"}"#)).await.1;
+    seen += &rig.post("/mcp", request(1, "tools/list", "{}")).await.1;
     for tool in ["one", "two", "three"] {
         seen += &rig.call(tool, json!({"name": "echo", "content-encoding": "br"})).await.to_string();
     }
@@ -126,6 +130,7 @@ mcp.closed = { url = "http://UPSTREAM/mcp", environment = "prod", private_networ
     for (path, host, status) in [
         ("/v1/call", "rebound.test", 403),
         ("/mcp/t", "rebound.test:80", 403),
+        ("/mcp", "rebound.test", 403),
         ("/v1/data/allow", "127.0.0.1.test", 403),
         ("/v1/call", "LOCALHOST:1", 400),
     ] {

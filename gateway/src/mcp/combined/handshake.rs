@@ -1,0 +1,100 @@
+//! `initialize` and `server/discover`, and the messages that concern all servers of a session.
+
+use std::sync::Arc;
+
+use assent_mcp::{ClientMessage, Id};
+use assent_sdk::Client;
+use axum::http::{HeaderValue, StatusCode};
+use axum::response::Response;
+use serde_json::{Value, json};
+use tokio::time::timeout;
+
+use super::connection::Connection;
+use super::raw;
+use super::request::{Request, SERVER_TIMEOUT};
+use super::session::{Session, VERSIONS, own_info, packed};
+use crate::mcp::headers::SESSION;
+use crate::mcp::server::Server;
+use crate::request::BadRequest;
+
+/// The server's name in the signature of a session id.
+pub const OWNER: &str = "/mcp";
+/// Longest session id without its signature. Proxies commonly limit a response's headers to 4 KiB.
+const SESSION_BYTES_MAX: usize = 3_400;
+
+/// Greets all servers. Returns their connections, and the part of the result that both methods have.
+async fn greet_all(request: &Arc<Request>) -> (Vec<Connection>, serde_json::Map<String, Value>) {
+    let greeted = request.of_each_server(|server| Connection::greet(request, server, true, true)).await;
+    let instructions = greeted.iter().filter_map(|(connection, description)| {
+        let (text, server) = (raw::string(description, &["instructions"])?, &connection.server.name);
+        let example = request.gateway.endpoint.names.offered(server, "NAME");
+        Some(format!("# {server}\n\nThis server's tool NAME is offered as {example}.\n\n{text}"))
+    });
+    let instructions = instructions.collect::<Vec<_>>().join("\n\n");
+    // A server that is down now may return, so they do not depend on what the servers report.
+    let capabilities = match request.gateway.servers.is_empty() {
+        true => json!({"tools": {"listChanged": true}}),
+        false => json!({
+            "tools": {"listChanged": true},
+            "prompts": {"listChanged": true},
+            "resources": {"listChanged": true, "subscribe": true},
+            "completions": {},
+            "logging": {},
+        }),
+    };
+    let mut result = serde_json::Map::from_iter([("capabilities".to_owned(), capabilities)]);
+    result.extend((!instructions.is_empty()).then(|| ("instructions".to_owned(), instructions.into())));
+    (greeted.into_iter().map(|(connection, _)| connection).collect(), result)
+}
+
+/// Responds to `server/discover`.
+pub async fn discover(request: &Arc<Request>, id: &Id) -> Response {
+    let (_, mut result) = greet_all(request).await;
+    result.insert("supportedVersions".to_owned(), json!(VERSIONS));
+    request.respond(id, "server/discover", &Value::from(result).to_string())
+}
+
+/// The random name of a new session.
+pub fn session_name() -> Result<String, BadRequest> {
+    Client::request_id().map_err(|error| BadRequest(StatusCode::INTERNAL_SERVER_ERROR, error.to_string()))
+}
+
+/// Opens a session with each server, and responds with the id that contains them all.
+pub async fn initialize(request: &Arc<Request>, id: &Id, message: &ClientMessage) -> Result<Response, BadRequest> {
+    let ((connections, mut result), policies) =
+        tokio::join!(greet_all(request), timeout(SERVER_TIMEOUT, request.policies()));
+    let (name, policies) = (request.session.name.clone(), policies.ok().and_then(Result::ok));
+    let mut session = Session { name, policies, ..Session::of(&request.session.version, Some(message)) };
+    for connection in &connections {
+        let server = &connection.server.name;
+        session.links.insert(server.clone(), connection.link.clone());
+        if packed(&session).len() > SESSION_BYTES_MAX {
+            tracing::warn!(server, "the session id of /mcp is full, so this server gets temporary sessions");
+            session.links.remove(server);
+        }
+    }
+    let signed = request.sign(OWNER, packed(&session)).await?;
+    for mut connection in connections {
+        connection.is_temporary = !session.links.contains_key(&connection.server.name);
+    }
+    result.extend([("protocolVersion".to_owned(), json!(session.version)), ("serverInfo".to_owned(), own_info())]);
+    let mut response = request.respond(id, "initialize", &Value::from(result).to_string());
+    response.headers_mut().extend(signed.parse().ok().map(|id: HeaderValue| (SESSION, id)));
+    Ok(response)
+}
+
+/// Sends a message to each server that takes part in the session, or without a message ends their sessions.
+pub async fn tell_all(request: &Arc<Request>, message: Option<&str>) {
+    let tell = |server: Arc<Server>| async move {
+        let Some(link) = request.session.links.get(&server.name).filter(|link| !link.is_stateless()) else {
+            return Ok(());
+        };
+        let connection = Connection::over(request, server, link.clone(), true)?;
+        match message {
+            Some(message) => drop(connection.send(Some(message)).await.result().await),
+            None => connection.end().await,
+        }
+        Ok(())
+    };
+    request.of_each_server(tell).await;
+}
