@@ -65,8 +65,7 @@ impl Callers {
             Callers::One(subject) => return Ok(asserted(subject)),
             Callers::Many(holders, workloads) => (holders, workloads),
         };
-        let bearer = authorization.and_then(|value| value.split_once(' '));
-        let token = bearer.filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer")).map(|(_, token)| token.trim());
+        let token = bearer(authorization);
         if let Some(subject) = token.and_then(|token| holders.subject_of(digest(token))) {
             return Ok(asserted(subject));
         }
@@ -74,6 +73,17 @@ impl Callers {
         let (subject, ledger) = workloads.authenticate(own, token.unwrap_or_default()).await?;
         Ok(Caller { subject, ledger })
     }
+
+    /// Whether a token is one of `callers`.
+    pub fn is_configured(&self, token: &str) -> bool {
+        matches!(self, Callers::Many(holders, _) if holders.subject_of(digest(token)).is_some())
+    }
+}
+
+/// The bearer token of an `authorization` header.
+pub fn bearer(authorization: Option<&str>) -> Option<&str> {
+    let (scheme, token) = authorization?.split_once(' ')?;
+    scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
 }
 
 impl TokenHolders {

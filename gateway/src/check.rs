@@ -13,6 +13,7 @@ use crate::error::GatewayError;
 use crate::gateway::{at, open_ledger};
 use crate::mcp::combined::endpoint::Endpoint;
 use crate::mcp::server::Server;
+use crate::oauth::resource::ProtectedResource;
 use crate::run::tool::Tool;
 use crate::secrets::Secrets;
 use crate::web::origins::Origins;
@@ -31,6 +32,7 @@ pub async fn run(config: &Config, secrets: &Secrets, is_offline: bool) -> Result
         ),
         at("origins", Origins::parse(&config.origins).map(drop).map_err(GatewayError)),
         at("policy_file", Endpoint::new(config).map(drop)),
+        at("sign_in", ProtectedResource::of(config).map(drop)),
         at("tls", certificate::acceptor(config, secrets).map(drop)),
         at(
             "telemetry",

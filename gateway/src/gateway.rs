@@ -16,6 +16,7 @@ use crate::ledger::TracedLedger;
 use crate::mcp::combined::endpoint::Endpoint;
 use crate::mcp::server::Server;
 use crate::mcp::sessions::SessionSigner;
+use crate::oauth::resource::ProtectedResource;
 use crate::run::tool::Tool;
 use crate::secrets::{Secret, Secrets};
 use crate::traced;
@@ -27,6 +28,8 @@ pub struct Gateway {
     pub config: Config,
     /// The subjects that may call.
     pub callers: Callers,
+    /// The setting `sign_in`.
+    pub resource: Option<ProtectedResource>,
     /// The ledger, with the gateway's own credential.
     pub ledger: TracedLedger,
     /// Runs the configured tools.
@@ -78,6 +81,7 @@ impl Gateway {
     pub fn new(config: Config, secrets: &Secrets, tracer: Tracer) -> Result<Gateway, GatewayError> {
         let (ledger, token) = at("ledger", open_ledger(&config, secrets))?;
         let callers = at("callers", Callers::new(&config, secrets))?;
+        let resource = at("sign_in", ProtectedResource::of(&config))?;
         let (mut tools, mut servers) = (BTreeMap::new(), BTreeMap::new());
         for (name, settings) in &config.tools {
             tools.insert(name.clone(), at(&format!("tools.{name}"), Tool::new(&config, secrets, settings))?);
@@ -101,6 +105,7 @@ impl Gateway {
         Ok(Gateway {
             config,
             callers,
+            resource,
             ledger,
             enforcer,
             servers,

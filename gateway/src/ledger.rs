@@ -9,6 +9,7 @@ use assent_sdk::{Client, Deadline, ForwardedToken, v1};
 use futures::future::BoxFuture;
 
 use crate::metrics::Metrics;
+use crate::oauth::caller_token::CallerToken;
 use crate::traced;
 
 /// The calls of a batch arrive together, and share one check of the credential files.
@@ -23,6 +24,8 @@ pub struct TracedLedger {
     pub metrics: Arc<Metrics>,
     /// Whether the gateway's own credential redeems and reports, even if a caller's decides.
     pub redeems_as_gateway: bool,
+    /// The token that the credential was exchanged for, if there is one.
+    pub caller_token: CallerToken,
     end_user: Option<String>,
     own: Arc<ReloadingClient>,
     checked: Arc<Mutex<Option<(Instant, Client, Deadline)>>>,
@@ -36,6 +39,7 @@ impl TracedLedger {
             executor: executor.into(),
             metrics: Arc::default(),
             redeems_as_gateway: false,
+            caller_token: CallerToken::default(),
             end_user: None,
             own: Arc::new(own),
             checked: Arc::default(),
@@ -43,10 +47,11 @@ impl TracedLedger {
         }
     }
 
-    /// The same ledger with the credential that a caller's token is exchanged for.
-    pub fn with_token(&self, token: &str) -> TracedLedger {
+    /// The same ledger with the credential that a caller's token is exchanged for. The token `expires` in Unix seconds.
+    pub fn with_token(&self, token: &str, expires: f64) -> TracedLedger {
         let tenant = self.own.settings().tenant.as_deref().unwrap_or_default();
-        TracedLedger { forwarded: Some(ForwardedToken::new(token, tenant)), ..self.clone() }
+        let (forwarded, caller_token) = (Some(ForwardedToken::new(token, tenant)), CallerToken::new(token, expires));
+        TracedLedger { forwarded, caller_token, ..self.clone() }
     }
 
     /// A client with this credential.

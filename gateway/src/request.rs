@@ -65,15 +65,23 @@ pub async fn caller(gateway: &Gateway, headers: &HeaderMap, body: &mut Body) -> 
             "requests from this web page are not accepted; list its origin in `origins`".to_owned(),
         ));
     }
-    let authorization = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-    let caller = gateway.callers.of(&gateway.ledger, authorization).await;
+    let caller = gateway.callers.of(&gateway.ledger, authorization(headers)).await;
     if caller.is_err() {
-        // An unread body resets an HTTP/2 stream, and some clients then report that instead of the response.
-        let discard = async { while let Some(Ok(_)) = body.frame().await {} };
-        let _ = timeout_at(Instant::now() + DISCARD_TIMEOUT, discard).await;
+        discard(body).await;
     }
     let caller = caller.map_err(|error| BadRequest(error.status(), error.to_string()))?;
     caller.for_end_user(single_header(headers, END_USER)?).map_err(BadRequest::new)
+}
+
+/// The `authorization` header.
+pub fn authorization(headers: &HeaderMap) -> Option<&str> {
+    headers.get(header::AUTHORIZATION)?.to_str().ok()
+}
+
+/// Reads the body of a refused request. An unread body resets an HTTP/2 stream, and some clients then report that instead of the response.
+pub async fn discard(body: &mut Body) {
+    let read = async { while let Some(Ok(_)) = body.frame().await {} };
+    let _ = timeout_at(Instant::now() + DISCARD_TIMEOUT, read).await;
 }
 
 /// The caller and the JSON text of a request to `/v1/call` or to OPA's API.

@@ -13,6 +13,7 @@ use axum::routing::{any, get, post};
 
 use crate::answer::refused;
 use crate::gateway::Gateway;
+use crate::oauth::resource;
 use crate::{call, dare, mcp, metrics, opa, pages, traced};
 
 /// How long the ledger may take to answer a readiness probe.
@@ -29,6 +30,8 @@ pub fn router(gateway: Arc<Gateway>) -> Router {
         .route("/mcp", any(mcp::combined::route::handle))
         .route("/mcp/", any(mcp::combined::route::handle))
         .route("/mcp/{server}", any(mcp::route::handle))
+        .layer(from_fn_with_state(gateway.clone(), resource::protect))
+        .merge(resource::routes())
         .layer(from_fn_with_state(gateway.clone(), check_host))
         .layer(from_fn_with_state(gateway.ledger.metrics.clone(), metrics::observe))
         .merge(health())

@@ -2,8 +2,9 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
 use aho_corasick::{AhoCorasick, MatchKind};
@@ -14,11 +15,13 @@ use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 
 use crate::error::GatewayError;
+use crate::token_index::{TAIL_BYTES, TokenIndex};
 
 /// The text that replaces a secret.
 pub const REPLACEMENT: &str = "[secret]";
 /// A shorter value is not removed: it would match ordinary text.
-const SECRET_BYTES_MIN: usize = 6;
+pub const SECRET_BYTES_MIN: usize = 6;
+const _: () = assert!(TAIL_BYTES <= SECRET_BYTES_MIN);
 /// The same for a line or a value within a secret, which may be an ordinary word.
 const PART_BYTES_MIN: usize = 12;
 /// Earlier values of a rotated secret that are still removed.
@@ -30,7 +33,7 @@ const FILE_NAME_BYTES_MAX: usize = 24;
 
 /// Every secret that the gateway knows.
 #[derive(Clone, Default)]
-pub struct Secrets(Arc<Mutex<Registry>>);
+pub struct Secrets(Arc<Mutex<Registry>>, Arc<RwLock<TokenIndex>>);
 
 #[derive(Default)]
 struct Registry {
@@ -134,6 +137,12 @@ impl Secrets {
         }
     }
 
+    /// Adds an access token. It stays secret while it exists, and afterwards until thousands of others have followed.
+    pub fn remember_token(&self, token: &Arc<String>) {
+        let spellings = spellings(token);
+        self.1.write().unwrap_or_else(PoisonError::into_inner).add(token, &spellings);
+    }
+
     fn matcher(&self) -> Option<Arc<AhoCorasick>> {
         let mut registry = lock(&self.0);
         if registry.matcher.is_none() {
@@ -149,7 +158,16 @@ impl Secrets {
 
     /// Plain text without any secret.
     pub fn scrub_text<'a>(&self, text: &'a str) -> Cow<'a, str> {
-        replace(self.matcher().as_deref(), text)
+        self.replace(self.matcher().as_deref(), text)
+    }
+
+    /// Tokens go first, because another secret inside one would hide the rest of it.
+    fn replace<'a>(&self, matcher: Option<&AhoCorasick>, text: &'a str) -> Cow<'a, str> {
+        let Some(matcher) = matcher else { return REPLACEMENT.to_owned().into() };
+        let tokens = self.1.read().unwrap_or_else(PoisonError::into_inner);
+        let text = if tokens.is_empty() { text.into() } else { without(text.into(), |plain| tokens.find(plain)) };
+        drop(tokens);
+        without(text, |plain| matcher.find_iter(plain).map(|found| found.range()).collect())
     }
 
     /// JSON or plain text without any secret. JSON stays JSON, and its escapes hide nothing.
@@ -157,7 +175,7 @@ impl Secrets {
         self.refresh();
         let matcher = self.matcher();
         if !json::is_valid(text) {
-            return replace(matcher.as_deref(), text).into_owned();
+            return self.replace(matcher.as_deref(), text).into_owned();
         }
         json::rewrite(text, |token| {
             let value = match token.kind {
@@ -165,7 +183,7 @@ impl Secrets {
                 TokenKind::Number => Cow::Borrowed(token.text),
                 _ => return None,
             };
-            match replace(matcher.as_deref(), &value) {
+            match self.replace(matcher.as_deref(), &value) {
                 Cow::Owned(scrubbed) => Some(json::quoted(&scrubbed)),
                 Cow::Borrowed(_) => None,
             }
@@ -173,19 +191,16 @@ impl Secrets {
     }
 }
 
-fn replace<'a>(matcher: Option<&AhoCorasick>, text: &'a str) -> Cow<'a, str> {
-    let Some(matcher) = matcher else { return REPLACEMENT.to_owned().into() };
-    let mut scrubbed = Cow::Borrowed(text);
-    if matcher.is_match(text) {
-        let mut replaced = String::with_capacity(text.len());
-        matcher.replace_all_with(text, &mut replaced, |_, _, replaced| {
-            replaced.push_str(REPLACEMENT);
-            true
-        });
-        scrubbed = replaced.into();
+/// The text without what `find` finds in it, as it is or behind escapes.
+fn without(mut text: Cow<'_, str>, find: impl Fn(&str) -> Vec<Range<usize>>) -> Cow<'_, str> {
+    let found = find(&text);
+    if !found.is_empty() {
+        let starts = [0].into_iter().chain(found.iter().map(|secret| secret.end));
+        let ends = found.iter().map(|secret| secret.start).chain([text.len()]);
+        let kept: Vec<&str> = starts.zip(ends).filter_map(|(start, end)| text.get(start..end)).collect();
+        text = kept.join(REPLACEMENT).into();
     }
-    let find = |plain: &str| matcher.find_iter(plain).map(|found| found.range()).collect();
-    replace_escaped(&scrubbed, REPLACEMENT, find).map_or(scrubbed, Cow::Owned)
+    replace_escaped(&text, REPLACEMENT, find).map_or(text, Cow::Owned)
 }
 
 /// A value, and the parts of it that a service may echo alone: the token after its scheme, the password of `Basic`, the values of cookies,
@@ -268,6 +283,17 @@ mod tests {
         }
         let json = r#"{"n": 1.50, "k3y\/with+signs=": "\u006b3y/with+signs= short"}"#;
         assert_eq!(secrets.scrub(json), r#"{"n": 1.50, "[secret]": "[secret] short"}"#);
+    }
+
+    #[test]
+    fn a_token_is_removed_however_it_is_echoed() {
+        let (secrets, token) = (Secrets::default(), "eyJh.a-secret.c2ln/+=");
+        secrets.remember("inside", "a-secret");
+        secrets.remember_token(&Arc::new(token.to_owned()));
+        for echoed in [token, "eyJh.a%2Dsecret.c2ln%2F%2B%3D", &hex::encode(token), &STANDARD.encode(token)] {
+            assert_eq!(secrets.scrub(&format!("got {echoed}.")), "got [secret].", "{echoed}");
+        }
+        assert_eq!(secrets.scrub(r#"["\u0065yJh.a-secret.c2ln\/+="]"#), r#"["[secret]"]"#);
     }
 
     #[test]

@@ -1,9 +1,11 @@
 //! The parts of a configuration that executors need besides their own settings.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::error::GatewayError;
+use crate::oauth::source::TokenSource;
 use crate::secrets::{Secret, Secrets};
 
 /// The context in which one tool is set up.
@@ -16,6 +18,8 @@ pub struct Setup<'a> {
     pub time: Duration,
     /// The tool's `only_reads`, if it is given.
     pub only_reads: Option<bool>,
+    /// The tokens of the `oauth` table that the tool names.
+    pub oauth: Option<&'a Arc<TokenSource>>,
 }
 
 impl Setup<'_> {

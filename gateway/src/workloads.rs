@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use assent_ledger::hash::{Hash, sha256};
 use assent_sdk::{ClientError, Deadline};
@@ -12,6 +12,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 use serde_json::Value;
 
 use crate::ledger::TracedLedger;
+use crate::oauth::caller_token::unix_seconds;
 
 /// Longest token, as at the nodes.
 const TOKEN_BYTES_MAX: usize = 16 << 10;
@@ -39,7 +40,7 @@ pub enum AuthenticationError {
     Malformed,
     /// The token is too old.
     #[error(
-        "the token has expired, or expires within {EXPIRY_MARGIN_SECONDS} seconds; read its file again for each call"
+        "the token has expired, or expires within {EXPIRY_MARGIN_SECONDS} seconds; renew it, or read its file again for each call"
     )]
     Expired,
     /// The ledger does not accept the token or its subject.
@@ -91,13 +92,14 @@ impl Workloads {
         token: &str,
     ) -> Result<(String, TracedLedger), AuthenticationError> {
         // Checked for each request, because a credential can outlive its token.
-        let expires = expiry(token).ok_or(AuthenticationError::Malformed)?;
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64();
+        let expires =
+            claims(token).and_then(|claims| claims.get("exp")?.as_f64()).ok_or(AuthenticationError::Malformed)?;
+        let now = unix_seconds();
         if expires < now + EXPIRY_MARGIN_SECONDS {
             return Err(AuthenticationError::Expired);
         }
         let key = sha256(&[token.as_bytes()]);
-        let new = || Workload { ledger: ledger.with_token(token), verified: tokio::sync::Mutex::default() };
+        let new = || Workload { ledger: ledger.with_token(token, expires), verified: tokio::sync::Mutex::default() };
         let workload = self.cache().find(key, new).ok_or(AuthenticationError::Overloaded)?;
         let subject = workload.verify().await?;
         self.cache().keep(key, Entry { value: workload.clone(), expires, used: now }, VERIFIED_MAX);
@@ -140,10 +142,10 @@ impl Workload {
     }
 }
 
-/// The unverified `exp` of a JWT.
-fn expiry(token: &str) -> Option<f64> {
+/// The unverified claims of a JWT.
+pub fn claims(token: &str) -> Option<Value> {
     let payload = token.split('.').nth(1).filter(|_| token.len() <= TOKEN_BYTES_MAX)?;
-    serde_json::from_slice::<Value>(&BASE64.decode(payload).ok()?).ok()?.get("exp")?.as_f64()
+    serde_json::from_slice(&BASE64.decode(payload).ok()?).ok()
 }
 
 /// Values by the hash of their token. An unverified one lasts only as long as its requests, so invented tokens evict nothing.

@@ -1,5 +1,6 @@
 //! Governs the messages between one MCP client and one server, whatever the transport. `assent mcp` and the gateway only move the bytes.
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -42,6 +43,7 @@ pub struct Mediator {
     /// The requests of the server that wait for the client; `None` when their responses are not observed.
     questions: Option<Questions>,
     pub(super) warn: fn(&str),
+    attachment: Option<Arc<dyn Any + Send + Sync>>,
 }
 
 /// A client's message that may go to the server.
@@ -120,7 +122,19 @@ impl Mediator {
             recorded: RecordedTexts::default(),
             questions: None,
             warn,
+            attachment: None,
         }
+    }
+
+    /// Attaches a value of the transport, such as the caller's identity. Clones keep it, and mediation ignores it.
+    #[must_use]
+    pub fn with_attachment(self, value: impl Any + Send + Sync) -> Mediator {
+        Mediator { attachment: Some(Arc::new(value)), ..self }
+    }
+
+    /// The attached value, if it has this type.
+    pub fn attachment<T: Any>(&self) -> Option<&T> {
+        self.attachment.as_deref()?.downcast_ref()
     }
 
     /// Also records how the client responds to sampling and elicitation. All messages of the session must pass this mediator or its clones, and

@@ -38,6 +38,9 @@ pub struct McpSettings {
     /// Files with the values of request headers, such as `authorization`.
     #[serde(default)]
     pub secret_headers: BTreeMap<String, PathBuf>,
+    /// The `oauth` table whose access tokens are sent.
+    #[serde(default)]
+    pub oauth: Option<String>,
     /// Files with the values of the URL's `{secret:NAME}` placeholders.
     #[serde(default)]
     pub secrets: BTreeMap<String, PathBuf>,
@@ -64,6 +67,7 @@ impl McpSettings {
             ("transport", self.transport.is_some()),
             ("headers", !self.headers.is_empty()),
             ("secret_headers", !self.secret_headers.is_empty()),
+            ("oauth", self.oauth.is_some()),
             ("secrets", !self.secrets.is_empty()),
             ("ca", self.ca.is_some()),
             ("private_networks", self.private_networks.is_some()),

@@ -7,6 +7,7 @@ pub mod tools;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use assent_sdk::guard::is_name;
 use assent_telemetry::Settings as Telemetry;
@@ -14,6 +15,9 @@ use serde::Deserialize;
 
 use crate::address::{Networks, is_loopback, split_port};
 use crate::error::GatewayError;
+use crate::oauth::settings::{Grant, SignInSettings};
+use crate::oauth::source::{OAuthTable, TokenSource};
+use crate::secrets::Secrets;
 use mcp::McpSettings;
 use tools::ToolSettings;
 
@@ -54,6 +58,12 @@ pub struct Config {
     /// Whether the gateway's own credential redeems the calls of such callers, so that they cannot report the outcomes themselves.
     #[serde(default)]
     pub redeem_as_gateway: bool,
+    /// Where such callers sign in, and the audience of their tokens.
+    #[serde(default)]
+    pub sign_in: Option<SignInSettings>,
+    /// The sources of access tokens for tools and MCP servers, by name.
+    #[serde(default)]
+    pub oauth: BTreeMap<String, OAuthTable>,
     /// Accepted `Host` names other than this machine's.
     #[serde(default)]
     pub hosts: Vec<String>,
@@ -233,6 +243,18 @@ impl Config {
     /// Whether a host, with or without a port, is this machine or is listed in `hosts`.
     pub fn is_own_host(&self, host: &str) -> bool {
         is_loopback(host) || self.hosts.iter().any(|own| split_port(own).0.eq_ignore_ascii_case(split_port(host).0))
+    }
+
+    /// The tokens of the `oauth` table that a tool or an MCP server names.
+    pub fn token_source(&self, name: &str, secrets: &Secrets) -> Result<Arc<TokenSource>, GatewayError> {
+        let source = match self.oauth.get(name) {
+            None => Err("the configuration has no such table".to_owned()),
+            Some(table) if table.settings.grant == Grant::TokenExchange && !self.workload_identity => {
+                Err("token exchange needs `workload_identity`, because only a verified token is exchanged".to_owned())
+            }
+            Some(table) => table.open(name, &self.directory, &self.private_networks, secrets),
+        };
+        source.map_err(|error| GatewayError(format!("oauth.{name}: {error}")))
     }
 
     /// Resolves a path that the file names.

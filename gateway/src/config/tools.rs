@@ -61,6 +61,9 @@ pub struct HttpSettings {
     /// Files with the values of request headers, such as `authorization`.
     #[serde(default)]
     pub secret_headers: BTreeMap<String, PathBuf>,
+    /// The `oauth` table whose access tokens are sent.
+    #[serde(default)]
+    pub oauth: Option<String>,
     /// Files with the values of the URL's `{secret:NAME}` placeholders.
     #[serde(default)]
     pub secrets: BTreeMap<String, PathBuf>,

@@ -75,7 +75,9 @@ impl Server {
         let subject = caller.subject.as_str();
         let scope = Scope { environment: self.environment.clone(), subject: subject.to_owned(), ..Scope::default() };
         let warn = |text: &str| tracing::warn!("{}", text.escape_debug());
-        let mediator = Mediator::new(caller.ledger.guard(), scope, self.name.clone(), warn).in_replica(&self.cache);
+        let mediator = Mediator::new(caller.ledger.guard(), scope, self.name.clone(), warn)
+            .in_replica(&self.cache)
+            .with_attachment(caller.ledger.caller_token.clone());
         let mut mediator = if self.runs == Runs::Shared { mediator } else { mediator.with_named_runs() };
         if let Some(session) = session.as_ref().filter(|_| self.runs == Runs::Session) {
             mediator.scope.run = self.run_of(subject, session);

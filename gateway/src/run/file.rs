@@ -284,7 +284,7 @@ mod tests {
     fn tool(root: &Path, action: FileAction) -> File {
         let (secrets, time) = (&Default::default(), std::time::Duration::from_secs(9));
         File::new(
-            &Setup { directory: root, secrets, time, only_reads: None },
+            &Setup { directory: root, secrets, time, only_reads: None, oauth: None },
             &FileSettings { root: root.to_owned(), action },
         )
         .unwrap()

@@ -126,10 +126,10 @@ impl Http {
             // Some servers respond with 411 otherwise.
             headers.insert(header::CONTENT_LENGTH, HeaderValue::from_static("0"));
         }
-        let first = url.clone();
+        let (first, caller) = (url.clone(), invocation.caller_token());
         for _ in 0..=REDIRECTS_MAX {
             let response = match url.origin() == first.origin() || is_upgrade(&first, &url) {
-                true => self.service.send(self.method.clone(), &url, headers.clone(), body.clone()).await,
+                true => self.service.send(self.method.clone(), &url, headers.clone(), body.clone(), &caller).await,
                 false => self.service.send_elsewhere(self.method.clone(), &url, plain.clone()).await,
             };
             // Of the errors without a response, only that about a certificate quotes the other side.

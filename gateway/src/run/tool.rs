@@ -42,7 +42,10 @@ impl Tool {
         let ToolSettings { http, file, shell, sql, search, seconds, output_bytes, only_reads, private_networks } =
             settings;
         let time = Duration::from_secs(*seconds);
-        let setup = Setup { directory: &config.directory, secrets, time, only_reads: *only_reads };
+        let oauth = http.as_ref().and_then(|http| http.oauth.as_ref());
+        let oauth = oauth.map(|name| config.token_source(name, secrets)).transpose()?;
+        let setup =
+            Setup { directory: &config.directory, secrets, time, only_reads: *only_reads, oauth: oauth.as_ref() };
         let networks = private_networks.as_ref().unwrap_or(&config.private_networks);
         let executor = match (http, file, shell, sql, search) {
             (Some(http), None, None, None, None) => {

@@ -2,17 +2,22 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
-use hyper::header::{HeaderMap, HeaderName, HeaderValue};
-use reqwest::{Method, Response};
+use hyper::header::{self, HeaderMap, HeaderName, HeaderValue};
+use reqwest::{Method, Response, StatusCode};
+use tokio::time::{Instant, timeout_at};
 use url::Url;
 
-use super::client::WebClient;
+use super::client::{WebClient, authority};
 use super::origins::Origins;
 use crate::address::Networks;
 use crate::arguments::Arguments;
 use crate::error::{Failure, GatewayError};
+use crate::oauth::caller_token::CallerToken;
+use crate::oauth::source::TokenSource;
 use crate::secrets::Secret;
 use crate::setup::Setup;
 use crate::url_template::UrlTemplate;
@@ -55,6 +60,9 @@ pub struct Service {
     url_secrets: BTreeMap<String, Secret>,
     has_url_credentials: bool,
     secret_origins: Origins,
+    oauth: Option<Arc<TokenSource>>,
+    /// How long a request waits for tokens. It gives up before its call does, because only then is it known that nothing ran.
+    token_wait: Duration,
     client: WebClient,
 }
 
@@ -66,6 +74,19 @@ fn header_name(name: &str) -> Result<HeaderName, String> {
 fn header_value(name: &HeaderName, value: &str) -> Result<HeaderValue, String> {
     HeaderValue::from_str(value)
         .map_err(|_| format!("the value of the header {name} has a line break or a control character"))
+}
+
+fn sensitive(name: &HeaderName, value: &str) -> Result<HeaderValue, String> {
+    let mut value = header_value(name, value)?;
+    value.set_sensitive(true);
+    Ok(value)
+}
+
+/// Whether a 401 refuses the token (RFC 6750), so that nothing ran. Without a challenge, it may be one that the service got midway from another.
+fn has_bearer_challenge(response: &Response) -> bool {
+    let challenges = response.headers().get_all(header::WWW_AUTHENTICATE).iter();
+    let mut parts = challenges.filter_map(|value| value.to_str().ok()).flat_map(|value| value.split(','));
+    parts.any(|part| part.split_whitespace().next().is_some_and(|scheme| scheme.eq_ignore_ascii_case("bearer")))
 }
 
 impl Service {
@@ -85,6 +106,8 @@ impl Service {
             has_url_credentials: !settings.secrets.is_empty(),
             secret_origins: Origins::parse(settings.secret_origins)
                 .map_err(|error| GatewayError(format!("secret_origins: {error}")))?,
+            oauth: setup.oauth.cloned(),
+            token_wait: setup.time.mul_f32(0.8),
             client: WebClient::new(settings.networks.clone(), ca.as_deref(), setup.time).map_err(GatewayError)?,
         };
         for (name, path) in settings.secrets {
@@ -96,6 +119,12 @@ impl Service {
             service.secret_headers.push((name, secret));
         }
         service.add_inline(setup, settings).and_then(|()| service.bind_credentials(settings)).map_err(GatewayError)?;
+        let mut names = settings.headers.keys().chain(settings.secret_headers.keys());
+        if service.oauth.is_some() && names.any(|name| name.eq_ignore_ascii_case("authorization")) {
+            return Err(GatewayError(
+                "`oauth` sets the header authorization, so it cannot be configured too".to_owned(),
+            ));
+        }
         Ok(service)
     }
 
@@ -150,7 +179,10 @@ impl Service {
 
     /// Whether requests carry a credential.
     pub fn has_credentials(&self) -> bool {
-        self.has_url_credentials || !self.secret_headers.is_empty() || !self.credential_headers.is_empty()
+        self.oauth.is_some()
+            || self.has_url_credentials
+            || !self.secret_headers.is_empty()
+            || !self.credential_headers.is_empty()
     }
 
     /// The URL of one call.
@@ -171,17 +203,44 @@ impl Service {
         url: &Url,
         mut headers: HeaderMap,
         body: Option<Bytes>,
+        caller: &CallerToken,
     ) -> Result<Response, Failure> {
         headers.extend(self.headers.clone());
-        if self.secret_origins.contains(url) {
-            headers.extend(self.credential_headers.clone());
-            for (name, secret) in &self.secret_headers {
-                let mut value = header_value(name, &secret.read()?)?;
-                value.set_sensitive(true);
-                headers.insert(name, value);
-            }
+        if !self.secret_origins.contains(url) {
+            return self.client.send(method, url, headers, body).await;
         }
-        self.client.send(method, url, headers, body).await
+        headers.extend(self.credential_headers.clone());
+        for (name, secret) in &self.secret_headers {
+            headers.insert(name, sensitive(name, &secret.read()?)?);
+        }
+        let (deadline, mut may_repeat) = (Instant::now() + self.token_wait, true);
+        loop {
+            let mut sent_token = None;
+            if let Some(source) = &self.oauth {
+                let obtained = timeout_at(deadline, source.token(caller)).await;
+                let (token, cache) = obtained.map_err(|_| Failure::not_done("no access token arrived in time"))??;
+                headers.insert(
+                    header::AUTHORIZATION,
+                    sensitive(&header::AUTHORIZATION, &format!("Bearer {}", token.text))?,
+                );
+                sent_token = Some((token, cache));
+            }
+            let response = self.client.send(method.clone(), url, headers.clone(), body.clone()).await?;
+            if response.status() != StatusCode::UNAUTHORIZED {
+                return Ok(response);
+            }
+            if let Some((token, cache)) = sent_token {
+                cache.discard(&token);
+                if std::mem::take(&mut may_repeat) && (method.is_safe() || has_bearer_challenge(&response)) {
+                    continue;
+                }
+            }
+            tracing::warn!(
+                service = authority(url),
+                "the service returned 401; check the gateway's credentials for it"
+            );
+            return Ok(response);
+        }
     }
 
     /// Follows a redirect to another origin, with nothing that the configuration adds.

@@ -12,6 +12,7 @@ mod import;
 mod invariants;
 mod mcp;
 mod metrics;
+mod oauth;
 mod postgres;
 mod postgres_tls;
 mod quotas;

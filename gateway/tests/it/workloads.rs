@@ -18,7 +18,7 @@ mod envoy {
 }
 
 const ISSUER: &str = "https://issuer.example";
-const TRUST: &str =
+pub const TRUST: &str =
     "issuer set k8s --url https://issuer.example --audience assent --subject agent-* --record pod --outlive-token";
 const BY_POD: &str = r#"
 name: pods
@@ -31,15 +31,15 @@ principals: [{subject: "*", capabilities: [{class: tools, actions: ["*"]}]}]
 rules: [{id: good, match: {issuer: k8s, claims: {pod: "good-*"}}, decision: allow}]
 "#;
 
-struct Deployment {
-    gateway: Gateway,
-    settings: String,
+pub struct Deployment {
+    pub gateway: Gateway,
+    pub settings: String,
     envoy: u16,
     runs: Arc<AtomicUsize>,
     key: KeyPair,
-    http: reqwest::Client,
+    pub http: reqwest::Client,
     cluster: Cluster,
-    directory: TempDir,
+    pub directory: TempDir,
 }
 
 fn now() -> u64 {
@@ -62,7 +62,7 @@ async fn upstream(runs: Arc<AtomicUsize>) -> u16 {
 }
 
 impl Deployment {
-    async fn start() -> Deployment {
+    pub async fn start() -> Deployment {
         let (directory, key) = (tempfile::tempdir().unwrap(), KeyPair::generate_for(&rcgen::PKCS_ED25519).unwrap());
         let dir = directory.path();
         let keys = json!({"keys": [{"kty": "OKP", "crv": "Ed25519", "x": BASE64.encode(key.public_key_raw())}]});
@@ -106,7 +106,7 @@ impl Deployment {
         deployment
     }
 
-    fn assent(&self, line: &str) -> String {
+    pub fn assent(&self, line: &str) -> String {
         let mut command = Command::new(Binaries::find().unwrap().assent);
         command.env("HOME", self.directory.path()).arg("--config").arg(self.cluster.client_config());
         let output = command.args(line.split(' ')).args(["--tenant", TENANT, "--json"]).output().unwrap();
@@ -119,14 +119,14 @@ impl Deployment {
     }
 
     /// A valid token, but for one claim.
-    fn token(&self, claim: &str, value: impl Into<Value>) -> String {
+    pub fn token(&self, claim: &str, value: impl Into<Value>) -> String {
         let mut claims = json!({"iss": ISSUER, "sub": SUBJECT, "aud": "assent", "exp": now() + 600, "pod": "good-0"});
         claims[claim] = value.into();
         let signed = [json!({"alg": "EdDSA"}), claims].map(|part| BASE64.encode(part.to_string())).join(".");
         format!("{signed}.{}", BASE64.encode(self.key.sign(signed.as_bytes()).unwrap()))
     }
 
-    fn post(&self, token: &str, path: &str, body: &Value) -> reqwest::RequestBuilder {
+    pub fn post(&self, token: &str, path: &str, body: &Value) -> reqwest::RequestBuilder {
         let request = self.http.post(format!("https://127.0.0.1:{}{path}", self.gateway.port)).bearer_auth(token);
         request.header("content-type", "application/json").body(body.to_string())
     }
@@ -156,7 +156,7 @@ impl Deployment {
     }
 }
 
-async fn send(request: reqwest::RequestBuilder) -> (u16, String) {
+pub async fn send(request: reqwest::RequestBuilder) -> (u16, String) {
     let response = request.send().await.unwrap();
     (response.status().as_u16(), response.text().await.unwrap())
 }

@@ -24,6 +24,7 @@ use crate::config::mcp::{McpSettings, SESSIONS};
 use crate::error::{Failure, GatewayError};
 use crate::mcp::headers::SESSION;
 use crate::mcp::reply::{Messages, Reply};
+use crate::oauth::caller_token::CallerToken;
 use crate::setup::Setup;
 
 /// The default of `idle_seconds`.
@@ -179,10 +180,10 @@ impl Bridge {
         match (session, message, id) {
             (None, Some(message), Some(id)) => self.open(mediator, &id, message).await,
             (Some(session), Some(message), Some(id)) => {
-                reply(session.request(&id, message, &mediator.scope.run)?).await
+                reply(session.request(&id, message, &mediator.scope.run, CallerToken::of(mediator))?).await
             }
             (Some(session), Some(message), None) => session
-                .write(message.text.into())
+                .write(message.text.into(), &CallerToken::of(mediator))
                 .await
                 .map(|()| Reply::local(StatusCode::ACCEPTED, Default::default())),
             (Some(session), None, _) if method == Method::DELETE => {
@@ -227,9 +228,9 @@ impl Bridge {
         };
         let unfinished = token.clone().drop_guard();
         let handshake = async {
-            let session = self.connect(subject, token).await?;
+            let session = self.connect(subject, &CallerToken::of(mediator), token).await?;
             session.admit(end_user(mediator, Some(&message))?.as_deref(), None).map_err(|refusal| refusal.1)?;
-            let mut messages = session.request(request, message, "")?;
+            let mut messages = session.request(request, message, "", CallerToken::of(mediator))?;
             while let Some((text, _)) = messages.next().await.transpose()? {
                 if let Ok(Kind::Answer { result, .. }) = Message::read(&text).map(|message| message.kind) {
                     return Ok((result.map(|_| session), text));
@@ -261,7 +262,12 @@ impl Bridge {
     }
 
     /// Starts a process or opens a stream, with the task that serves it.
-    async fn connect(&self, subject: &str, token: CancellationToken) -> Result<Arc<Session>, Failure> {
+    async fn connect(
+        &self,
+        subject: &str,
+        caller: &CallerToken,
+        token: CancellationToken,
+    ) -> Result<Arc<Session>, Failure> {
         let permit = self.connections.clone().acquire_owned().await.map_err(|error| error.to_string())?;
         let new = |outgoing| Arc::new(Session::new(&self.name, subject, self.idle, outgoing, token));
         let (session, serving) = match &self.target {
@@ -271,7 +277,7 @@ impl Bridge {
                 (session.clone(), async move { process.serve(&session).await }.boxed())
             }
             Target::Sse(remote) => {
-                let (stream, url) = remote.listen().await?;
+                let (stream, url) = remote.listen(caller).await?;
                 let session = new(Outgoing::Post(Endpoint(remote.clone(), url)));
                 (session.clone(), async move { sse::serve(stream, &session).await }.boxed())
             }

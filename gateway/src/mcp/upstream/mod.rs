@@ -18,6 +18,7 @@ use super::reply::Reply;
 use crate::config::Config;
 use crate::config::mcp::{McpSettings, Transport};
 use crate::error::{Failure, GatewayError};
+use crate::oauth::caller_token::CallerToken;
 use crate::secrets::Secrets;
 use crate::setup::Setup;
 use bridge::{Bridge, Target};
@@ -38,7 +39,8 @@ impl Upstream {
     pub fn new(config: &Config, secrets: &Secrets, name: &str, settings: &McpSettings) -> Result<Self, GatewayError> {
         settings.check().map_err(GatewayError)?;
         let time = Duration::from_secs(settings.seconds);
-        let setup = Setup { directory: &config.directory, secrets, time, only_reads: None };
+        let oauth = settings.oauth.as_ref().map(|name| config.token_source(name, secrets)).transpose()?;
+        let setup = Setup { directory: &config.directory, secrets, time, only_reads: None, oauth: oauth.as_ref() };
         let remote = || Remote::new(config, &setup, name, settings);
         let target = match (&settings.stdio, settings.transport) {
             (Some(stdio), _) => Target::Program(Launcher::new(&setup, stdio)?),
@@ -80,7 +82,7 @@ impl Upstream {
         body: Option<Bytes>,
     ) -> Result<Reply, Failure> {
         match self {
-            Upstream::Http(remote) => remote.send(method, headers, body).await,
+            Upstream::Http(remote) => remote.send(method, headers, body, &CallerToken::of(mediator)).await,
             Upstream::Bridged(bridge) => bridge.send(mediator, &method, &headers, body).await,
         }
     }

@@ -15,6 +15,7 @@ use crate::error::{Failure, GatewayError};
 use crate::large::LargeQueue;
 use crate::mcp::headers::{SESSION, VERSION};
 use crate::mcp::reply::{LEGACY_SERVER, Reply};
+use crate::oauth::caller_token::CallerToken;
 use crate::secrets::Secrets;
 use crate::setup::Setup;
 use crate::web::client::authority;
@@ -59,15 +60,22 @@ impl Remote {
     }
 
     /// Sends a request of streamable HTTP. A server that speaks HTTP+SSE instead is an error.
-    pub async fn send(&self, method: Method, headers: HeaderMap, body: Option<Bytes>) -> Result<Reply, Failure> {
+    pub async fn send(
+        &self,
+        method: Method,
+        headers: HeaderMap,
+        body: Option<Bytes>,
+        caller: &CallerToken,
+    ) -> Result<Reply, Failure> {
         let is_post = method == Method::POST;
         // A server that speaks both transports may also name its endpoint to a client that has completed the handshake.
         let is_first = !headers.contains_key(SESSION) && (is_post || !headers.contains_key(VERSION));
-        let (mut reply, _) = self.request(method, self.url()?, headers, body).await?;
+        let (mut reply, _) = self.request(method, self.url()?, headers, body, caller).await?;
         reply.rejects_endpoint = is_first;
         let has_no_route = reply.status == StatusCode::METHOD_NOT_ALLOWED
             || (reply.status == StatusCode::NOT_FOUND && !reply.is_json());
-        if is_first && is_post && has_no_route && matches!(timeout(PROBE_TIMEOUT, self.listen()).await, Ok(Ok(_))) {
+        if is_first && is_post && has_no_route && matches!(timeout(PROBE_TIMEOUT, self.listen(caller)).await, Ok(Ok(_)))
+        {
             tracing::warn!(server = self.name, "{LEGACY_SERVER}");
             return Err(Failure::not_done(LEGACY_SERVER));
         }
@@ -75,9 +83,9 @@ impl Remote {
     }
 
     /// Opens a stream of HTTP+SSE, and returns it with the URL for its messages.
-    pub async fn listen(&self) -> Result<(Reply, Url), Failure> {
+    pub async fn listen(&self, caller: &CallerToken) -> Result<(Reply, Url), Failure> {
         let headers = HeaderMap::from_iter([(header::ACCEPT, HeaderValue::from_static("text/event-stream"))]);
-        let (mut reply, url) = self.request(Method::GET, self.url()?, headers, None).await?;
+        let (mut reply, url) = self.request(Method::GET, self.url()?, headers, None, caller).await?;
         let (name, status) = (&self.name, reply.status);
         reply.check_credentials(name)?;
         let endpoint = if reply.is_stream() { reply.endpoint().await } else { None };
@@ -103,6 +111,7 @@ impl Remote {
         mut url: Url,
         mut headers: HeaderMap,
         body: Option<Bytes>,
+        caller: &CallerToken,
     ) -> Result<(Reply, Url), Failure> {
         headers.entry(header::ACCEPT).or_insert(HeaderValue::from_static("application/json, text/event-stream"));
         headers.insert(header::ACCEPT_ENCODING, HeaderValue::from_static("identity"));
@@ -110,7 +119,7 @@ impl Remote {
             headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
         }
         for _ in 0..=REDIRECTS_MAX {
-            let response = self.service.send(method.clone(), &url, headers.clone(), body.clone()).await?;
+            let response = self.service.send(method.clone(), &url, headers.clone(), body.clone(), caller).await?;
             let status = response.status();
             match redirect_target(&url, &response) {
                 Some(next) if next.origin() == url.origin() && matches!(status.as_u16(), 307 | 308) => url = next,

@@ -18,6 +18,7 @@ use super::sse::Endpoint;
 use crate::error::Failure;
 use crate::large::Ticket;
 use crate::mcp::reply::{Messages, Received};
+use crate::oauth::caller_token::CallerToken;
 
 /// Cancelled requests without a response, after which a session ends.
 const ABANDONED_MAX: usize = 10_000;
@@ -75,6 +76,7 @@ struct Open {
     progress_token: Option<Hash>,
     /// Its run, if the server's own messages may be about it.
     run: Option<String>,
+    caller: CallerToken,
     messages: mpsc::Sender<Received>,
     response: oneshot::Sender<Result<Received, Failure>>,
 }
@@ -176,17 +178,23 @@ impl Session {
     }
 
     /// Sends a message without waiting for a response.
-    pub async fn write(&self, message: Bytes) -> Result<(), Failure> {
+    pub async fn write(&self, message: Bytes, caller: &CallerToken) -> Result<(), Failure> {
         match &self.outgoing {
             Outgoing::Pipe(input) => {
                 input.send(message).await.map_err(|_| format!("{} no longer reads its input", self.server).into())
             }
-            Outgoing::Post(endpoint) => endpoint.post(message, &self.token).await,
+            Outgoing::Post(endpoint) => endpoint.post(message, caller, &self.token).await,
         }
     }
 
     /// Sends a request of a run. The stream has the server's messages for it, and then the response or a failure.
-    pub fn request(self: &Arc<Self>, id: &Id, message: ClientMessage, run: &str) -> Result<Messages, Failure> {
+    pub fn request(
+        self: &Arc<Self>,
+        id: &Id,
+        message: ClientMessage,
+        run: &str,
+        caller: CallerToken,
+    ) -> Result<Messages, Failure> {
         let ((messages, mut received), (response, responded)) = (mpsc::channel(1), oneshot::channel());
         let (key, progress_token) = (key(id), progress_token(&message.text, &["params", "_meta"]));
         // The gateway also sends these itself, and then reads only the response.
@@ -197,13 +205,13 @@ impl Session {
         }
         state.count += 1;
         let (number, run) = (state.count, (!is_plain).then(|| run.to_owned()));
-        state.requests.insert(key, Open { number, progress_token, run, messages, response });
+        state.requests.insert(key, Open { number, progress_token, run, caller: caller.clone(), messages, response });
         let backlog = if is_plain { Vec::new() } else { state.take_backlog() };
         drop(state);
         let (session, waiting) = (self.clone(), Waiting(self.clone(), key, number));
         // Concurrently, because a server may send messages before it acknowledges a POST.
         let write = async move {
-            let failure = session.write(message.text.into()).await.err()?;
+            let failure = session.write(message.text.into(), &caller).await.err()?;
             if !failure.may_have_run {
                 session.state().requests.remove(&key).map(|open| open.response.send(Err(failure)));
                 return None;
@@ -273,8 +281,11 @@ impl Session {
             Kind::Request { id, method, .. } if assent_mcp::reaches_in(method) && self.state().has_several_runs() => {
                 let cause = "Calls of several runs are in flight, and it may belong to any of them.";
                 tracing::warn!(server = self.server, "`{method}` of the server is not forwarded. {cause}");
+                let newest =
+                    self.state().requests.values().max_by_key(|open| open.number).map(|open| open.caller.clone());
+                let (refusal, caller) = (refusal(id, method, cause), newest.unwrap_or_default());
                 // A server that reads no input until its output is read must not block this reader.
-                let _ = tokio::time::timeout(BACKLOG_TIMEOUT, self.write(refusal(id, method, cause).into())).await;
+                let _ = tokio::time::timeout(BACKLOG_TIMEOUT, self.write(refusal.into(), &caller)).await;
                 return;
             }
             Kind::Request { method, .. } | Kind::Notification { method, .. } => method,

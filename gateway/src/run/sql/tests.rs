@@ -22,7 +22,7 @@ impl Fixture {
     fn with(&self, only_reads: Option<bool>, mut settings: Value) -> Result<Sql, GatewayError> {
         settings.as_object_mut().unwrap().entry("sqlite").or_insert("crm.db".into());
         let (directory, secrets) = (self.0.path(), &Secrets::default());
-        let setup = Setup { directory, secrets, time: Duration::from_secs(60), only_reads };
+        let setup = Setup { directory, secrets, time: Duration::from_secs(60), only_reads, oauth: None };
         Sql::new(&setup, &serde_json::from_value(settings).unwrap())
     }
 

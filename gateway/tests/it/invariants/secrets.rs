@@ -6,6 +6,7 @@ use super::clients::{http, request, say};
 use super::mcp_bridge::servers;
 use super::rig::{Options, Rig, credential};
 use super::routes::{BRIDGED, Route, members};
+use crate::oauth::Provider;
 use crate::sql::secret;
 use crate::{SUBJECT, TENANT, until};
 
@@ -76,6 +77,35 @@ async fn no_executor_reveals_a_secret_that_comes_back() {
     for secret in echoed.iter().chain(&["unknown-secret-4"]) {
         assert!(!seen.contains(secret), "{secret}: {:?}", seen.lines().find(|line| line.contains(secret)));
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_executor_reveals_a_token_that_the_gateway_has_obtained() {
+    let config = servers("")
+        + &Provider::start().await.table("")
+        + "tools.one.http = { url = 'http://UPSTREAM/say', oauth = 'idp' }\n\
+           tools.two.http = { url = '{url}', oauth = 'idp', secret_origins = ['http://UPSTREAM'] }";
+    let secrets = [("client.secret", "client-secret")];
+    let rig =
+        Rig::start(Options { config: &config, secrets: &secrets, has_postgres: true, ..Options::default() }).await;
+    // The second token replaces the first, which may still be valid.
+    rig.call("one", json!({"status": 401})).await;
+    rig.call("two", json!({"url": format!("http://{}/other", rig.upstream.replace("127.0.0.1", "localhost"))})).await;
+    assert_eq!((rig.upstream_saw("key=Bearer obtained/gateway+"), rig.upstream_saw("GET /other key=None")), (2, 1));
+    let echoed = ["obtained/gateway+1", "obtained%2Fgateway%2B2", "client-secret"];
+    rig.store("echo", &format!("got {}.", echoed.join(" "))).await;
+    let (mut relay, mut seen) = (rig.relay(), String::new());
+    for route in Route::with_results().into_iter().filter(|route| *route != Route::McpStdio).chain(BRIDGED) {
+        for how in ["ok", "fail"] {
+            let reply = rig.send(&mut relay, route, &format!("{{{}}}", members("echo", how))).await;
+            assert!(reply.text.contains("got [secret] [secret] [secret]."), "{route:?} {how}: {reply:?}");
+        }
+    }
+    for entry in rig.entries("").await {
+        seen += &format!("{entry}{}", rig.payloads(&entry).await);
+    }
+    seen += &rig.read("gateway.log");
+    assert!(seen.contains("returned 401") && !echoed.iter().any(|secret| seen.contains(secret)), "{seen}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

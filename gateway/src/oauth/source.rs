@@ -1,0 +1,72 @@
+//! The `oauth` tables of a configuration. All tools and MCP servers that name one share its tokens.
+
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+
+use serde::Deserialize;
+
+use super::cache::{AccessToken, TokenCache};
+use super::caller_token::CallerToken;
+use super::endpoint::TokenEndpoint;
+use super::settings::{Grant, OAuthSettings};
+use crate::address::Networks;
+use crate::secrets::Secrets;
+
+/// One table, which is opened once.
+#[derive(Deserialize)]
+#[serde(transparent)]
+pub struct OAuthTable {
+    /// Its settings.
+    pub settings: OAuthSettings,
+    #[serde(skip)]
+    opened: OnceLock<Result<Arc<TokenSource>, String>>,
+}
+
+impl std::fmt::Debug for OAuthTable {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.settings.fmt(formatter)
+    }
+}
+
+impl OAuthTable {
+    /// The table's tokens. `directory` and `networks` are those of the configuration.
+    pub fn open(
+        &self,
+        name: &str,
+        directory: &Path,
+        networks: &Networks,
+        secrets: &Secrets,
+    ) -> Result<Arc<TokenSource>, String> {
+        let open = || {
+            let endpoint = TokenEndpoint::new(&self.settings, directory, networks, secrets)?;
+            let own = (self.settings.grant == Grant::ClientCredentials).then(Arc::default);
+            Ok(Arc::new(TokenSource { name: name.to_owned(), endpoint, own }))
+        };
+        self.opened.get_or_init(open).clone()
+    }
+}
+
+/// Obtains and caches the access tokens of one table.
+pub struct TokenSource {
+    name: String,
+    endpoint: TokenEndpoint,
+    /// The gateway's own token; absent if the callers' tokens are exchanged.
+    own: Option<Arc<TokenCache>>,
+}
+
+impl TokenSource {
+    /// The token for a request of this caller, and the cache that it is in.
+    pub async fn token(self: &Arc<Self>, caller: &CallerToken) -> Result<(AccessToken, Arc<TokenCache>), String> {
+        let failed = |cause: &str| format!("no access token from oauth.{}: {cause}", self.name);
+        let (subject_token, cache) = match &self.own {
+            Some(own) => (None, own.clone()),
+            None => caller.exchange_at(&self.name).map(|(text, cache)| (Some(text), cache)).map_err(failed)?,
+        };
+        let source = self.clone();
+        let fetch = move || async move {
+            let fetched = source.endpoint.fetch(subject_token.as_ref()).await;
+            fetched.inspect_err(|cause| tracing::warn!(oauth = source.name, cause, "could not obtain an access token"))
+        };
+        Ok((cache.clone().get(fetch).await.map_err(|cause| failed(&cause))?, cache))
+    }
+}
