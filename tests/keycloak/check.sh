@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests signing in at a real Keycloak on 127.0.0.1: check.sh DIRECTORY PROGRAMS [TEST...]
 #
-# DIRECTORY is for the logs. Keycloak comes from Maven and needs Java 17 or newer. Unless `java` and `mvn` are on the PATH, they come from
+# DIRECTORY is for the logs and the MCP packages. Keycloak comes from Maven and needs Java 17 or newer. Unless `java` and `mvn` are on the PATH, they come from
 # conda-forge or Debian.
 set -euo pipefail
 source "$(dirname "$0")/../../scripts/tools.sh"
@@ -19,6 +19,12 @@ download() {
 
 has java mvn || conda_install openjdk=21 maven=3 || apt_install maven
 cached_install "keycloak-$VERSION" download
+
+# The MCP clients and servers are those of the mcp-servers suite. Node.js looks for packages beside the file that imports them.
+pip_install "$work/venv" -r ../mcp-servers/requirements.txt
+mkdir -p "$work/node"
+cp mcp_client.js ../mcp-servers/package*.json "$work/node"
+(cd "$work/node" && run_npm ci)
 
 # Keycloak writes to its own directory, so each run unpacks it again.
 runs=$work/runs

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import atexit
+import functools
 import html
 import json
 import os
@@ -62,6 +64,14 @@ class Keycloak:
         with browser().open(request, timeout=DEADLINE_SECONDS) as response:
             return str(response.headers.get("location", "").rpartition("/")[2])
 
+    def introspect(self, client: str, token: str) -> Any:
+        """The claims of an access token, as a confidential client sees them."""
+        form = urlencode({"client_id": client, "client_secret": PASSWORD, "token": token}).encode()
+        with browser().open(
+            f"{self.issuer}/protocol/openid-connect/token/introspect", form, DEADLINE_SECONDS
+        ) as response:
+            return json.load(response)
+
     def add_client(self, name: str, has_groups_in_token: bool) -> None:
         """Registers a public client with a group membership mapper, as docs/operating/login.md describes."""
         config = {"claim.name": "groups", "full.path": "true", "userinfo.token.claim": "true"}
@@ -83,3 +93,12 @@ class Keycloak:
         address = {"email": f"{user}@corp.example", "emailVerified": True}
         password = {"credentials": [{"type": "password", "value": PASSWORD}]}
         return self.admin("POST", "/corp/users", account | address | password)
+
+
+@functools.cache
+def shared_keycloak() -> Keycloak:
+    """One Keycloak with the realm `corp` for all tests, because it is slow to start."""
+    keycloak = Keycloak(Path(os.environ["ASSENT_RUNS"]) / "keycloak.log")
+    atexit.register(keycloak.process.stop)
+    keycloak.admin("POST", "", {"realm": "corp", "enabled": True})
+    return keycloak

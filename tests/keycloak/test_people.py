@@ -10,7 +10,7 @@ import unittest
 from pathlib import Path
 from typing import Any
 
-from keycloak import Keycloak, sign_in
+from keycloak import Keycloak, shared_keycloak, sign_in
 from local_cluster import DEADLINE_SECONDS, PROGRAMS, DevNode, Process, until
 
 RUNS = Path(os.environ["ASSENT_RUNS"])
@@ -78,9 +78,7 @@ class People(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.keycloak = Keycloak(RUNS / "keycloak.log")
-        cls.addClassCleanup(cls.keycloak.process.stop)
-        cls.keycloak.admin("POST", "", {"realm": "corp", "enabled": True})
+        cls.keycloak = shared_keycloak()
         names = ("staff", "treasury", "sales")
         cls.groups = {name: cls.keycloak.admin("POST", "/corp/groups", {"name": name}) for name in names}
         (RUNS / "data").mkdir(mode=0o700)
