@@ -273,10 +273,11 @@ async fn a_client_learns_where_to_sign_in_and_needs_a_token_for_this_resource() 
     }
     assert_eq!(send(it.post(&it.token("aud", format!("{OWN}/mcp/prod")), "/mcp", &ping)).await.0, 401);
     it.gateway = Gateway::configured(it.directory.path(), &format!("{settings}, audiences = ['assent']}}"));
-    let token = it.token("aud", "assent");
+    let token = it.token("email", "ada@acme.example");
     assert_eq!(statuses(&it, &token).await, [200, 200]);
-    // Signing in again would not help, so there is no challenge.
-    it.assent(&format!("principal disable {SUBJECT}"));
+    // A person is also disabled by their address. Signing in again would not help, so the status is not 401.
+    it.assent("principal register ada@acme.example");
+    it.assent("principal disable ada@acme.example");
     eventually("the caller is refused", async || statuses(&it, &token).await == [403, 403]).await;
 }
 
