@@ -33,7 +33,7 @@ impl Session {
     /// The error is the status and the body of a refusal.
     async fn try_open(rig: &Rig, server: &str, token: &'static str) -> Result<Session, (u16, String)> {
         // Always the first replica, as with session affinity.
-        let url = format!("http://127.0.0.1:{}/mcp/{server}", rig.gateway.port);
+        let url = format!("http://127.0.0.1:{}/mcp/{server}", rig.gateway.port).trim_end_matches('/').to_owned();
         let response = http().post(&url).bearer_auth(token).body(request(0, "initialize", "{}")).send().await.unwrap();
         match response.headers().get("mcp-session-id") {
             Some(id) => Ok(Session { url, token, id: id.to_str().unwrap().to_owned() }),
@@ -307,4 +307,44 @@ mcp.missing = { environment = "prod", stdio.command = ["no-such-program"] }"#;
         let says = |name: &str| text.lines().any(|line| line.contains(name) && line.contains("exists on one replica"));
         assert!(says("program") && says("legacy") && !says("lenient"), "{text}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn bridged_servers_keep_their_sessions_at_the_combined_endpoint() {
+    let rig = Rig::start(Options { config: &servers(""), ..Options::default() }).await;
+    let session = Session::open(&rig, "").await;
+    let of = |server: &str, call: String| call.replace(r#""say""#, &format!(r#""{server}__say""#));
+    for server in SERVERS {
+        let mut asking = session.start(of(server, say(1, r#"{"how":"ask","method":"elicitation/create"}"#))).await;
+        let question = read_until(&mut asking, "who?").await;
+        let question: Value = serde_json::from_str(question.split_once("data: ").unwrap().1).unwrap();
+        session
+            .post(json!({"jsonrpc": "2.0", "id": question["id"], "result": {"action": "decline"}}).to_string())
+            .await;
+        read_until(&mut asking, "decline").await;
+    }
+    let pid = async |request: RequestBuilder, meta: Value| {
+        let call = of("program", call(2, &json!({"how": "environment"}), &meta));
+        let text = request.body(call).send().await.unwrap().text().await.unwrap();
+        let (_, rest) = text.split_once(r#"pid\": "#).unwrap_or_else(|| panic!("{text}"));
+        rest.split_once('}').unwrap().0.parse::<u32>().unwrap()
+    };
+    let own = pid(session.request(Method::POST), json!({})).await;
+    assert_eq!(pid(session.request(Method::POST), json!({})).await, own);
+
+    // Another end user and a client without a session each get a process for one call.
+    let other = pid(session.request(Method::POST).header("assent-end-user", "bob"), json!({})).await;
+    let stateless = http().post(&session.url).header("mcp-protocol-version", "2026-07-28");
+    let stateless = stateless.header("mcp-method", "tools/call").header("mcp-name", "program__say");
+    let meta = json!({
+        "io.modelcontextprotocol/protocolVersion": "2026-07-28",
+        "io.modelcontextprotocol/clientCapabilities": {},
+    });
+    for temporary in [other, pid(stateless, meta).await] {
+        assert_ne!(temporary, own);
+        eventually("a temporary process ends", async || !runs(temporary, &["session"])).await;
+    }
+    assert!(runs(own, &["session"]));
+    assert!(session.request(Method::DELETE).send().await.unwrap().status().is_success());
+    eventually("the session's process ends", async || !runs(own, &["session"])).await;
 }
