@@ -16,6 +16,7 @@ use crate::mcp::server::Server;
 use crate::oauth::resource::ProtectedResource;
 use crate::run::tool::Tool;
 use crate::secrets::Secrets;
+use crate::template::is_identifier;
 use crate::web::origins::Origins;
 
 /// How long the ledger may take to answer.
@@ -45,6 +46,11 @@ pub async fn run(config: &Config, secrets: &Secrets, is_offline: bool) -> Result
             tool.check(is_offline).await.map(|()| println!("{name}  {}", tool.summary()))
         };
         results.push(at(&format!("tools.{name}"), checked.await));
+        for (header, value) in settings.http.iter().flat_map(|http| &http.headers) {
+            if value.strip_prefix('{').and_then(|rest| rest.strip_suffix('}')).is_some_and(is_identifier) {
+                eprintln!("assent-gateway: warning: tools.{name}: the header {header} is literal; see `arguments`");
+            }
+        }
     }
     for (name, settings) in &config.mcp {
         let checked = Server::new(config, secrets, name, settings).and_then(|server| {

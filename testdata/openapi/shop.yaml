@@ -36,6 +36,9 @@ paths:
       requestBody:
         content:
           application/json-patch+json: {schema: {type: array, items: {type: object}}}
+  /orders/all:
+    patch:
+      parameters: [{name: limit, in: query, schema: {type: integer, maximum: ten}}]
   /payments:
     post:
       operationId: pay
@@ -43,7 +46,7 @@ paths:
       requestBody:
         content:
           application/x-www-form-urlencoded:
-            schema: {type: object, properties: {amount: {type: integer}, tags: {type: object}}}
+            schema: {type: object, properties: {$ref: "#/components/x-payment"}}
             encoding: {tags: {style: deepObject, explode: true}}
   /note:
     put:
@@ -61,6 +64,7 @@ paths:
 webhooks:
   paid: {post: {}}
 components:
+  x-payment: {amount: {type: integer}, tags: {type: object}}
   securitySchemes:
     key: {type: apiKey, in: header, name: X-Key}
   schemas:

@@ -56,6 +56,7 @@ class Description:
     def __init__(self, file: Path) -> None:
         self.file = file.resolve()
         self._places, self._files = {self.file: "#"}, dict[str, Any]()
+        self.formats: set[str] = set()
         self.root: Json = self._link(load(self.file), self.file)
         self.root["x-files"] = self._files
         is_old = self.root["openapi"].startswith("3.0")
@@ -83,6 +84,8 @@ class Description:
         linked = {name: self._link(item, within) for name, item in value.items()}
         if isinstance(value.get("$ref"), str):
             linked["$ref"] = self._local(value["$ref"], within)
+        if isinstance(value.get("format"), str):
+            self.formats.add(value["format"])
         if isinstance(value.get("propertyName"), str) and "mapping" in value:
             linked["mapping"] = {name: self._local(target, within) for name, target in value["mapping"].items()}
         return linked
@@ -124,7 +127,7 @@ class Description:
         merged: Json = {"properties": {}, "required": []}
         for part in [schema, *(self._flatten(part, chance) for part in schema.get("allOf", []) + chosen)]:
             properties, required = dict(merged["properties"]), part.get("required")
-            for name, inner in part.get("properties", {}).items():
+            for name, inner in self.resolve(part.get("properties", {})).items():
                 properties[name] = {"allOf": [properties[name], inner]} if name in properties else inner
             required = merged["required"] + (required if isinstance(required, list) else [])
             merged |= part | {"properties": properties, "required": required}

@@ -45,14 +45,14 @@ class Recorder(BaseHTTPRequestHandler):
 
 
 def arrived(sent: Any, read: Any) -> bool:
-    """Whether the validator read what was sent. It adds defaults, parses dates, and cannot always tell a type from text."""
+    """Whether the validator read what was sent. It adds defaults, and cannot always tell a type from text."""
     if isinstance(sent, dict) and isinstance(read, dict):
         return all(name in read and arrived(value, read[name]) for name, value in sent.items())
     if isinstance(sent, list) and isinstance(read, list):
         return len(sent) == len(read) and all(map(arrived, sent, read))
     if isinstance(read, str) and not isinstance(sent, str):
         return read == json.dumps(sent, separators=(",", ":"), ensure_ascii=False, sort_keys=True)
-    return sent == read or str(read) == sent or type(read).__name__ in ("date", "datetime", "UUID", "bytes")
+    return sent == read or str(read) == sent
 
 
 class Api:
@@ -118,7 +118,10 @@ class Api:
             return f"gateway: {answer['status']}: {answer['message']}"
         (request,) = RECEIVED
         alone = {path: {method: operation | {"servers": [{"url": self.base_url}], "security": []}}}
-        validator = OpenAPI.from_dict(self.description.root | {"paths": alone}, config=Config(spec_validator_cls=None))
+        # Formats are still validated, but values stay as they are. Unmarshalling would fail on a vendor's format.
+        unchanged = dict.fromkeys(self.description.formats, lambda value: value)
+        config = Config(spec_validator_cls=None, extra_format_unmarshallers=unchanged)
+        validator = OpenAPI.from_dict(self.description.root | {"paths": alone}, config=config)
         result = validator.unmarshal_request(request)
         for error in result.errors:
             return f"validator: {error}: {error.__cause__}"

@@ -136,7 +136,7 @@ impl Loader {
         let text = content::decode(&bytes, None).filter(|text| !text.contains('\0'));
         let text = text.ok_or("it is neither UTF-8 nor UTF-16 with a byte order mark; save it as UTF-8")?;
         let text = text.trim_start_matches('\u{feff}');
-        if name.to_ascii_lowercase().ends_with(".json") && text.trim_start().starts_with('{') || json::is_valid(text) {
+        if name.to_ascii_lowercase().ends_with(".json") || json::is_valid(text) {
             json::check_duplicates(text).map_err(|error| error.to_string())?;
             // Counted first, because a tree takes many times the memory of its text.
             let values = json::tokens(text).filter(|token| token.kind != json::TokenKind::Close).count();

@@ -33,6 +33,8 @@ pub struct Input<'a> {
     schema: &'a Value,
     hint: &'a Value,
     is_required: bool,
+    /// For a path argument, the values that would select another operation.
+    excluded: BTreeSet<&'a str>,
 }
 
 /// An operation as a tool.
@@ -70,7 +72,12 @@ impl<'a> Operation<'a> {
     }
 
     /// The tool, or the reason why there can be none.
-    pub fn draft(&self, description: &'a Description, target: &Target) -> Result<Draft<'a>, String> {
+    pub fn draft(
+        &self,
+        description: &'a Description,
+        all: &[Operation<'a>],
+        target: &Target,
+    ) -> Result<Draft<'a>, String> {
         if self.method == "TRACE" {
             return Err("TRACE would echo the credentials".to_owned());
         }
@@ -88,6 +95,13 @@ impl<'a> Operation<'a> {
             }
         }
         draft.add_path(description, self.path, &parameters)?;
+        for (position, literal) in all.iter().filter_map(|other| self.shadowed_by(other)) {
+            let argument = draft.path.split('/').nth(position).map(|segment| segment.trim_matches(['{', '}']));
+            if let Some(input) = argument.and_then(|argument| draft.inputs.get_mut(argument)) {
+                input.excluded.insert(literal);
+            }
+        }
+        let credentials = credentials(description);
         for (&(location, name), &parameter) in parameters.iter().filter(|((location, _), _)| *location != "path") {
             // OpenAPI ignores these three.
             let is_ignored = ["accept", "content-type", "authorization"].contains(&header_key(name).as_str());
@@ -95,7 +109,7 @@ impl<'a> Operation<'a> {
                 continue;
             }
             let place = match location {
-                _ if is_credential(description, location, name) => {
+                _ if credentials.iter().any(|key| key.0 == location && key.1.eq_ignore_ascii_case(name)) => {
                     Err("it is a credential, which only --secret-header or --secret-query sets".to_owned())
                 }
                 "query" => check_parameter(name).and_then(|()| target.check_query(name)).map(|()| Place::Query),
@@ -106,6 +120,24 @@ impl<'a> Operation<'a> {
             draft.require(added.map(drop), parameter, &format!("the parameter {name}"))?;
         }
         Ok(draft)
+    }
+
+    /// The position and text of the only segment in which `other` differs, if this path has a placeholder there: `/users/me` for `/users/{id}`.
+    fn shadowed_by(&self, other: &Operation<'a>) -> Option<(usize, &'a str)> {
+        if self.method != other.method || self.path.len().max(other.path.len()) > PATH_BYTES_MAX {
+            return None;
+        }
+        let (mut theirs, mut found) = (other.path.split('/'), None);
+        for (position, own) in self.path.split('/').enumerate() {
+            let their = theirs.next()?;
+            match (own.starts_with('{') && own.ends_with('}'), their.contains('{')) {
+                (true, true) => {}
+                (true, false) if found.is_none() => found = Some((position, their)),
+                _ if own == their => {}
+                _ => return None,
+            }
+        }
+        found.filter(|(_, literal)| theirs.next().is_none() && !literal.is_empty())
     }
 
     /// The parameters of the path item, replaced by those of the operation.
@@ -129,13 +161,11 @@ impl<'a> Operation<'a> {
     }
 }
 
-/// Whether a security scheme uses a parameter.
-fn is_credential(description: &Description, location: &str, name: &str) -> bool {
+/// The parameters that security schemes use.
+fn credentials(description: &Description) -> Vec<Key<'_>> {
     let schemes = entries(member(&description.root, "components"), "securitySchemes").take(PARAMETERS_MAX);
-    schemes.filter_map(|(_, scheme)| description.resolve(scheme).ok()).any(|scheme| {
-        member(scheme, "in") == location
-            && member(scheme, "name").as_str().is_some_and(|key| key.eq_ignore_ascii_case(name))
-    })
+    let schemes = schemes.filter_map(|(_, scheme)| description.resolve(scheme).ok());
+    schemes.filter_map(|scheme| member(scheme, "in").as_str().zip(member(scheme, "name").as_str())).collect()
 }
 
 /// The style of a parameter or form field.
@@ -196,8 +226,10 @@ impl<'a> Draft<'a> {
             ..ArgumentSettings::new(place)
         };
         let is_required = place == Place::Path || member(parameter, "required") == true;
-        self.inputs
-            .insert(argument.clone(), Input { settings, schema, hint: member(parameter, "description"), is_required });
+        self.inputs.insert(
+            argument.clone(),
+            Input { settings, schema, hint: member(parameter, "description"), is_required, excluded: BTreeSet::new() },
+        );
         Ok(argument)
     }
 
@@ -275,14 +307,16 @@ impl<'a> Draft<'a> {
         }
         self.content_type = Some(media).filter(|_| rank > 0);
         let (schema, hint) = (member(content, "schema"), member(body, "description"));
-        self.inputs
-            .insert("body".to_owned(), Input { settings, schema, hint, is_required: member(body, "required") == true });
+        self.inputs.insert(
+            "body".to_owned(),
+            Input { settings, schema, hint, is_required: member(body, "required") == true, excluded: BTreeSet::new() },
+        );
         Ok(())
     }
 
     /// Versions of the tool's schema as JSON text, at least one. They first gain depth and then descriptions, until they are too large.
-    pub fn schemas(&self, description: &'a Description) -> Result<Vec<String>, String> {
-        let (mut versions, mut deepest) = (Vec::new(), 0);
+    pub fn schemas(&mut self, description: &'a Description) -> Result<Vec<String>, String> {
+        let (mut versions, mut deepest, mut is_malformed) = (Vec::new(), 0, false);
         for depth in [0, 2, 3, 4, 6, 8, 12, SCHEMA_DEPTH_MAX] {
             let mut reducer = Reducer::new(description, 0);
             let text = self.schema(&mut reducer, depth)?;
@@ -290,11 +324,12 @@ impl<'a> Draft<'a> {
                 break;
             }
             versions.push(text);
-            deepest = depth;
+            (deepest, is_malformed) = (depth, reducer.is_malformed);
             if !reducer.is_cut {
                 break;
             }
         }
+        self.omissions.extend(is_malformed.then(|| "a check: a schema has an invalid type or bound".to_owned()));
         for hint_chars in [HINT_CHARS_MAX / 3, HINT_CHARS_MAX] {
             let text = self.schema(&mut Reducer::new(description, hint_chars), deepest)?;
             versions.extend(Some(text).filter(|text| text.len() <= SCHEMA_BYTES_MAX));
@@ -306,8 +341,12 @@ impl<'a> Draft<'a> {
         let is_form = self.content_type.as_deref().map(BodyFormat::of) == Some(BodyFormat::Form);
         let mut properties = Map::new();
         for (name, input) in &self.inputs {
-            let schema =
+            let mut schema =
                 reducer.argument(input.schema, input.hint, depth, is_form && input.settings.place == Place::Body)?;
+            if !input.excluded.is_empty() {
+                let excluded: Vec<_> = input.excluded.iter().take(MEMBERS_MAX).collect();
+                schema.insert("not".into(), json!({"enum": excluded}));
+            }
             properties.insert(name.clone(), schema.into());
         }
         let required: Vec<&String> =

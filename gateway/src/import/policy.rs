@@ -6,6 +6,9 @@ use super::Tool;
 use super::description::excerpt;
 use super::limits::{POLICY_BYTES_MAX, POLICY_VALUES_MAX, SCHEMA_BYTES_MAX};
 
+/// The error of tools that do not fit.
+pub const TOO_LARGE: &str = "the operations are too large for one policy; select some with --only";
+
 /// A policy that allows reads and escalates writes. The largest schemas lose descriptions, and then depth, until it fits.
 pub fn write(name: &str, tools: &[Tool]) -> Result<String, String> {
     let name = quoted(name);
@@ -17,10 +20,7 @@ pub fn write(name: &str, tools: &[Tool]) -> Result<String, String> {
             break text;
         }
         if schema_bytes == 0 {
-            return Err(format!(
-                "{} tools with these arguments exceed a policy's size; select some with --only",
-                tools.len()
-            ));
+            return Err(TOO_LARGE.to_owned());
         }
         schema_bytes = schema_bytes * 3 / 4;
     };

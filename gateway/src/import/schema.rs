@@ -4,23 +4,29 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
 
-use super::description::{Description, entries, excerpt, list, member};
+use super::description::{Description, excerpt, list, member};
 use super::limits::{MEMBERS_MAX, NAME_BYTES_MAX, REFERENCES_MAX, SCHEMA_STEPS_MAX};
 
 const TYPES: [&str; 7] = ["null", "boolean", "integer", "number", "string", "array", "object"];
 const COUNTS: [&str; 4] = ["minLength", "maxLength", "minItems", "maxItems"];
 
 /// The schemas that apply to one value: its own, and those behind `$ref` and `allOf`.
-pub struct Parts<'a>(Vec<&'a Value>);
+pub struct Parts<'a> {
+    schemas: Vec<&'a Value>,
+    /// Their `properties`. Some descriptions put a reference there, although OpenAPI does not allow it.
+    properties: Vec<&'a Map<String, Value>>,
+}
 
 impl<'a> Parts<'a> {
     /// Collects them. A cycle adds nothing.
     pub fn of(description: &'a Description, schemas: &[&'a Value]) -> Result<Parts<'a>, String> {
         let (mut parts, mut open): (Vec<&Value>, Vec<&Value>) = (Vec::new(), schemas.iter().rev().copied().collect());
+        let mut properties = Vec::new();
         for _ in 0..REFERENCES_MAX {
-            let Some(schema) = open.pop() else { return Ok(Parts(parts)) };
+            let Some(schema) = open.pop() else { return Ok(Parts { schemas: parts, properties }) };
             if !parts.iter().any(|known| std::ptr::eq(*known, schema)) {
                 parts.push(schema);
+                properties.extend(description.resolve(member(schema, "properties"))?.as_object());
                 open.extend(list(schema, "allOf").iter().take(REFERENCES_MAX).rev());
                 open.extend(description.target(schema)?);
             }
@@ -30,7 +36,7 @@ impl<'a> Parts<'a> {
 
     /// The first value of a keyword, or null.
     pub fn get(&self, keyword: &str) -> &'a Value {
-        self.0.iter().find_map(|part| part.get(keyword)).unwrap_or(&Value::Null)
+        self.schemas.iter().find_map(|part| part.get(keyword)).unwrap_or(&Value::Null)
     }
 
     /// The types that the value may have; empty for any.
@@ -48,7 +54,7 @@ impl<'a> Parts<'a> {
     /// The schemas of each property, of at most one more than [`MEMBERS_MAX`].
     pub fn properties(&self) -> BTreeMap<&'a str, Vec<&'a Value>> {
         let mut properties: BTreeMap<&str, Vec<&Value>> = BTreeMap::new();
-        for (name, schema) in self.0.iter().flat_map(|part| entries(part, "properties")).take(MEMBERS_MAX + 1) {
+        for (name, schema) in self.properties.iter().copied().flatten().take(MEMBERS_MAX + 1) {
             properties.entry(name).or_default().push(schema);
         }
         properties
@@ -69,12 +75,14 @@ pub struct Reducer<'a> {
     open: Vec<&'a Value>,
     /// Whether more depth would add something.
     pub is_cut: bool,
+    /// Whether a type or bound was ignored because it is invalid.
+    pub is_malformed: bool,
 }
 
 impl<'a> Reducer<'a> {
     /// A reducer with [`SCHEMA_STEPS_MAX`] steps.
     pub const fn new(description: &'a Description, hint_chars: usize) -> Reducer<'a> {
-        Reducer { description, hint_chars, steps: 0, open: Vec::new(), is_cut: false }
+        Reducer { description, hint_chars, steps: 0, open: Vec::new(), is_cut: false, is_malformed: false }
     }
 
     /// Whether it ran out of steps, and so left out arbitrary parts.
@@ -111,8 +119,10 @@ impl<'a> Reducer<'a> {
             return Ok(out);
         }
         let parts = Parts::of(self.description, schemas)?;
-        self.steps += parts.0.len();
+        self.steps += parts.schemas.len();
         let types = parts.types();
+        let mut limits = COUNTS.iter().chain(&["minimum", "maximum"]).map(|keyword| parts.get(keyword));
+        self.is_malformed |= limits.any(Value::is_string) || (types.is_empty() && !parts.get("type").is_null());
         match types.as_slice() {
             [] => {}
             [kind] => drop(out.insert("type".into(), json!(kind))),
@@ -165,14 +175,13 @@ impl<'a> Reducer<'a> {
         is_form: bool,
         out: &mut Map<String, Value>,
     ) -> Result<(), String> {
-        let (others, count) = (parts.get("additionalProperties"), |part: &&Value| {
-            member(part, "properties").as_object().map_or(0, Map::len) + list(part, "required").len()
-        });
-        let count: usize = parts.0.iter().map(count).sum();
+        let others = parts.get("additionalProperties");
+        let counts = parts.schemas.iter().map(|part| list(part, "required").len());
+        let count: usize = counts.chain(parts.properties.iter().map(|properties| properties.len())).sum();
         if (count == 0 && !others.is_object()) || count > MEMBERS_MAX || !self.affords(count, 2, depth) {
             return Ok(());
         }
-        let required = parts.0.iter().flat_map(|part| list(part, "required")).filter_map(Value::as_str);
+        let required = parts.schemas.iter().flat_map(|part| list(part, "required")).filter_map(Value::as_str);
         let (mut required, mut declared): (BTreeSet<&str>, _) = (required.collect(), parts.properties());
         for name in &required {
             declared.entry(name).or_default();
@@ -183,7 +192,7 @@ impl<'a> Reducer<'a> {
         let mut properties = Map::new();
         for (name, schemas) in declared {
             let inner = Parts::of(self.description, &schemas)?;
-            self.steps += inner.0.len();
+            self.steps += inner.schemas.len();
             // Only responses have such a property, even if it is required.
             if inner.get("readOnly") == true {
                 required.remove(name);

@@ -7,6 +7,7 @@ use toml::Table;
 
 use crate::run::placement::names::{Variables, header_key};
 use crate::url_syntax::{self, encode};
+use crate::web::service::CREDENTIAL_HEADERS;
 
 /// The flags that every imported tool shares.
 #[derive(Debug, clap::Args)]
@@ -50,7 +51,7 @@ impl Target {
                 return Err(format!("the header {name} is given twice, or comes from the description"));
             }
         }
-        let is_secret = |name: &&str| ["authorization", "cookie"].iter().any(|end| header_key(name).ends_with(end));
+        let is_secret = |name: &&str| CREDENTIAL_HEADERS.iter().any(|end| header_key(name).ends_with(end));
         match pairs(&self.header).map(|(name, _)| name).find(is_secret) {
             Some(name) => Err(format!("{name} is a credential: put its value in a file, and use --secret-header")),
             None => Ok(()),

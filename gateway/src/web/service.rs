@@ -27,7 +27,7 @@ pub const REDIRECTS_MAX: usize = 5;
 /// Headers that frame a request; only the client may set them.
 const FRAMING: [&str; 4] = ["content-length", "transfer-encoding", "connection", "upgrade"];
 /// Endings of header names that carry a credential even when the configuration spells out its value.
-const CREDENTIAL_HEADERS: [&str; 7] =
+pub const CREDENTIAL_HEADERS: [&str; 7] =
     ["authorization", "cookie", "api-key", "apikey", "-token", "-secret", "subscription-key"];
 /// The same for query parameters.
 const CREDENTIAL_PARAMETERS: &str = "key api_key api-key apikey appid app_key token access_token auth_token private_token secret client_secret password sig";

@@ -75,6 +75,7 @@ async fn imported_tools_send_what_the_description_defines() {
         ("orders_list", json!({"X-Key": "mine"}), "denied", ""),
         ("post_orders", json!({"body": {"total": 5, "parent": {"total": 1}, "note": null}}), "waits", ""),
         ("post_orders", json!({"body": {"total": 0}}), "denied", ""),
+        ("patch", json!({"id": "all"}), "denied", ""),
         ("purge", json!({"dry_run": true}), "done", "DELETE /v1/orders?dry_run=true the-key"),
         (
             "patch",
@@ -109,14 +110,15 @@ fn whatever_is_left_out_is_listed_with_its_reason() {
         "skipped the webhook paid",
         "GET /orders lacks the parameter Host: no argument may set the header Host",
         "GET /orders lacks the parameter X-Key: it is a credential",
-        "Imported 6 of 10 operations",
+        "PATCH /orders/all lacks a check",
+        "Imported 7 of 11 operations",
     ] {
         assert!(report.contains(line), "{line}\n{report}");
     }
     assert!(!tools.contains("elsewhere.example") && !tools.contains("Authorization"), "{tools}");
     let [report, ..] =
         import_text("shop.yaml", SHOP, &[URL[0], URL[1], "--only", "/orders", "--only", "cash"]).unwrap();
-    assert!(report.contains("Imported 5 of 5"), "{report}");
+    assert!(report.contains("Imported 6 of 6"), "{report}");
     for (flags, cause) in [
         (["--only", "/order"], "no operation has"),
         (["--header", "Authorization=Bearer hidden"], "use --secret-header"),
@@ -196,7 +198,14 @@ fn unusable_and_unbounded_descriptions_are_refused() {
     let laughs = (1..12).map(|n| format!("a{n}: &a{n} [{}]\n", format!("*a{}, ", n - 1).repeat(9)));
     let nested = |depth| format!("{}{}", "[".repeat(depth), "]".repeat(depth));
     assert!(import_text("a.yaml", format!("{head}x: {}", nested(95)), &URL).is_ok());
+    let many = |count, operation: &str| {
+        let paths = (0..count).map(|index| format!("  /{index}: {{get: {{$ref: '#/x'}}}}\n"));
+        format!("openapi: 3.0.3\nx: {operation}\npaths:\n{}", paths.collect::<String>())
+    };
+    let wide: Vec<Value> = (0..20).map(|index| json!({"in": "query", "name": format!("{index:0250}")})).collect();
     for (name, text, cause) in [
+        ("a.yaml", many(2_001, "{}"), "holds 2000 tools"),
+        ("a.yaml", many(2_000, &json!({"parameters": wide}).to_string()), "too large for one policy"),
         ("a.yaml", String::new(), "not an OpenAPI description"),
         ("a.yaml", "swagger: '2.0'".to_owned(), "Swagger 2.0"),
         ("a.yaml", "openapi: 3.2.0".to_owned(), "only 3.0 and 3.1"),
