@@ -10,6 +10,7 @@ use assent_testkit::cluster::{Cluster, ClusterSpec};
 use axum::http::{HeaderMap, Method, Uri};
 use serde_json::{Value, json};
 
+use crate::combined::client::Client;
 use crate::sql::secret;
 use crate::{Gateway, settle};
 
@@ -42,7 +43,8 @@ async fn start(dir: &Path, tools: &str, policy: &str) -> (Cluster, Gateway) {
     let cluster = Cluster::create(spec, Binaries::find().unwrap()).await.unwrap();
     settle(&cluster, dir, ("prod", policy)).await;
     fs::write(dir.join("tools.toml"), tools).unwrap();
-    (cluster, Gateway::with(dir, "tool_files = ['tools.toml']"))
+    fs::write(dir.join("policy.yaml"), policy).unwrap();
+    (cluster, Gateway::with(dir, "tool_files = ['tools.toml']\npolicy_file = 'policy.yaml'"))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -250,4 +252,9 @@ async fn the_policy_of_a_large_and_odd_description_activates() {
     let (_cluster, gateway) = start(directory.path(), &tools, &policy).await;
     let tool = tools.split("[tools.").last().unwrap().split('.').next().unwrap();
     assert_eq!(gateway.call(&json!({"tool": tool, "arguments": {"secret_key": "k"}}))["status"], "waits");
+    let listed = Client::STATELESS.ask(&gateway, "tools/list", json!({})).await;
+    let listed = listed["tools"].as_array().unwrap();
+    let last = listed.iter().find(|listed| listed["name"] == tool).unwrap();
+    assert_eq!((listed.len(), last["description"].as_str()), (153, Some("'''\"\"\"\\")));
+    assert!(last["inputSchema"]["properties"]["body"]["properties"]["a"].is_object(), "{last}");
 }

@@ -171,5 +171,7 @@ fn of_executor(settings: &ToolSettings) -> (String, Map<String, Value>) {
         }
     };
     let required: Vec<String> = properties.keys().cloned().collect();
+    let placed = settings.http.iter().flat_map(|http| http.arguments.iter().flatten());
+    let properties = placed.map(|(name, _)| (name.clone(), json!({}))).chain(properties).collect();
     (kind, object_schema(properties, required.iter().map(String::as_str)))
 }

@@ -1,6 +1,6 @@
 //! `/mcp` offers all servers and the gateway's own tools under the same policy as their own routes, at any replica.
 
-mod client;
+pub mod client;
 mod server;
 
 use assent_ledger::hash::sha256;
