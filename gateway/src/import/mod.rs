@@ -203,7 +203,7 @@ impl Import {
         }
         let schemas = draft.schemas(description)?;
         let mut settings = format!("\n[tools.{name}.http]\n");
-        for key in ["method", "url", "arguments", "headers", "secret_headers", "secrets"] {
+        for key in ["method", "url", "arguments", "headers", "secret_headers", "secrets", "oauth"] {
             settings.extend(http.get(key).map(|value| format!("{key} = {value}\n")));
         }
         report.extend(draft.omissions.iter().map(|omission| format!("{} lacks {omission}", label(operation))));

@@ -25,6 +25,9 @@ pub struct Target {
     /// A query parameter whose value is in a file
     #[arg(long, value_name = "NAME=FILE")]
     secret_query: Vec<String>,
+    /// The table under `oauth` in the gateway's configuration whose access tokens are sent
+    #[arg(long, value_name = "NAME")]
+    oauth: Option<String>,
 }
 
 fn pairs(flags: &[String]) -> impl Iterator<Item = (&str, &str)> + Clone {
@@ -42,7 +45,7 @@ impl Target {
         if !flags.all(|flag| flag.split_once('=').is_some_and(|(name, value)| !name.is_empty() && !value.is_empty())) {
             return Err("--header takes NAME=VALUE, and --secret-header and --secret-query take NAME=FILE".to_owned());
         }
-        let mut seen = BTreeSet::new();
+        let mut seen: BTreeSet<String> = self.oauth.iter().map(|_| "authorization".to_owned()).collect();
         for (name, value) in pairs(&self.header).chain(pairs(&self.secret_header)) {
             if name.parse::<HeaderName>().is_err() || HeaderValue::from_str(value).is_err() {
                 return Err("a header's name or value has an invalid character".to_owned());
@@ -92,6 +95,8 @@ impl Target {
             ("secrets", names.zip(pairs(&self.secret_query)).map(|(name, (_, file))| (name, file.into())).collect()),
         ];
         let tables = tables.into_iter().filter(|(_, table)| !table.is_empty());
-        Ok(tables.map(|(key, table)| (key.to_owned(), table.into())).chain([("url".to_owned(), url.into())]).collect())
+        let texts = [("url", url)].into_iter().chain(self.oauth.clone().map(|name| ("oauth", name)));
+        let texts = texts.map(|(key, text)| (key.to_owned(), text.into()));
+        Ok(tables.map(|(key, table)| (key.to_owned(), table.into())).chain(texts).collect())
     }
 }

@@ -132,6 +132,22 @@ fn whatever_is_left_out_is_listed_with_its_reason() {
 }
 
 #[test]
+fn credentials_come_from_flags() {
+    let flags = [URL[0], URL[1], "--oauth", "shop", "--secret-query", "sort=sort.key", "--header", "X-Team=a=b"];
+    let [_, tools, policy] = import_text("shop.yaml", SHOP, &flags).unwrap();
+    let expected = r#"
+        method = "GET"
+        url = "https://shop.example/orders?sort={secret:sort}"
+        arguments = { filter = { in = "query", style = "deep" }, ids = { in = "query", style = "comma" } }
+        headers.x-team = "a=b"
+        secrets.sort = "sort.key"
+        oauth = "shop""#;
+    let [tools, expected] = [&tools, expected].map(|text| text.parse::<toml::Table>().unwrap());
+    assert_eq!(tools["tools"]["orders_list"]["http"].as_table(), Some(&expected));
+    assert!(!policy.contains("sort"), "{policy}");
+}
+
+#[test]
 fn saved_variants_give_the_same_result() {
     let value: Value = serde_saphyr::from_str(SHOP).unwrap();
     let json = serde_json::to_string_pretty(&value).unwrap().replace("\"minimum\": 0", "\"minimum\": 0.0");
