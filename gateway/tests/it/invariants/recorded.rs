@@ -66,3 +66,10 @@ async fn the_gateway_records_a_servers_texts_or_withholds_them() {
         assert!(response.contains(expected) && !response.contains("unrecorded"), "{method}: {response}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn assent_mcp_records_a_servers_texts() {
+    let rig = Rig::start(Options::default()).await;
+    let mut relay = rig.relay();
+    check_table(&rig, async |message| relay.ask(&message)).await;
+}
