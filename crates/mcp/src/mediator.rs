@@ -315,7 +315,7 @@ impl Mediator {
 
     /// Records that a request has no response, and returns the error response for the client.
     pub async fn on_failure(&self, pending: PendingRequest, may_have_run: bool, cause: &str) -> String {
-        let Some(call) = &pending.call else { return pending.error(cause) };
+        let Some(call) = &pending.call else { return pending.error(&self.on_transport_error(cause.to_owned()).await) };
         let output = match (may_have_run, call.is_harmless()) {
             (false, _) => format!("The call did not run: {cause}."),
             (true, true) => format!("The call failed: {cause}."),

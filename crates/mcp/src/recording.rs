@@ -38,6 +38,8 @@ const SIGNALS: [&str; 7] = [
 ];
 /// How long a record stands for a repeated text. Its payload may expire or be erased.
 const RECORD_LIFETIME: Duration = Duration::from_secs(86_400);
+/// Longest id that counts as no content.
+const ID_BYTES_MAX: usize = 66;
 /// Most texts that are remembered.
 const TEXTS_MAX: usize = 10_000;
 
@@ -67,7 +69,7 @@ impl RecordedTexts {
 fn has_content(text: &str) -> bool {
     let is_plain = |name: &str, value: &str| match name {
         "progress" | "total" => value.parse::<f64>().is_ok() || value == "null",
-        "progressToken" | "requestId" => !value.starts_with(['{', '[']),
+        "progressToken" | "requestId" => value.len() <= ID_BYTES_MAX && !value.contains(['{', '[', ' ', '\\']),
         "resultType" => value == "\"complete\"",
         "_meta" | "message" | "reason" => ["null", "{}"].contains(&value),
         _ => false,
@@ -116,10 +118,10 @@ impl Mediator {
         })
     }
 
-    /// Records an HTTP error page that responds to no request, and returns it as the client may read it.
-    pub async fn on_stray_page(&self, page: String) -> String {
-        let recorded = if has_content(&page) { self.record_once("error", &page).await } else { Ok(()) };
-        recorded.map_or_else(|error| self.unrecorded(format!("An error page is withheld: {error}.")), |()| page)
+    /// Records an HTTP error page or a failure outside of a call, which may quote the server, and returns it as the client may read it.
+    pub async fn on_transport_error(&self, text: String) -> String {
+        let recorded = if has_content(&text) { self.record_once("error", &text).await } else { Ok(()) };
+        recorded.map_or_else(|error| self.unrecorded(format!("The server's error is withheld: {error}.")), |()| text)
     }
 
     /// Records a list of tools in a separate run: it is what models were told about the tools.
@@ -192,6 +194,9 @@ mod tests {
             assert!(!is_signal("notifications/progress", Some(params)), "{params}");
         }
         assert!(!is_signal("notifications/obey me", None));
+        for id in ["obey me", "obey\\u0020me", &"a".repeat(ID_BYTES_MAX)] {
+            assert!(!is_signal("notifications/cancelled", Some(&format!(r#"{{"requestId":"{id}"}}"#))), "{id}");
+        }
         assert!(!has_content("{}") && !has_content(r#"{"resultType":"complete"}"#) && has_content("Not Found"));
     }
 }

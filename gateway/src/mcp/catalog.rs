@@ -69,7 +69,8 @@ impl Catalog {
     }
 }
 
-/// Whether the policy denies the tool's calls for lack of a declaration; `None` if the ledger does not respond.
+/// Whether the policy denies the tool's calls for lack of a declaration; `None` if the ledger does not respond, or denies the dry run
+/// before it reads the policy.
 pub async fn is_pinned(mediator: &Mediator, tool: &str) -> Option<bool> {
     let request = v1::EvaluateRequest {
         environment: mediator.scope.environment.clone(),
@@ -81,7 +82,7 @@ pub async fn is_pinned(mediator: &Mediator, tool: &str) -> Option<bool> {
     let send = |client: Client, request, deadline| async move { client.check(request, deadline).await };
     let checked = tokio::time::timeout(CHECK_TIMEOUT, mediator.guard.request(&request, send)).await.ok()?.ok()?;
     let has_code = |names: &[&str]| checked.codes.iter().any(|code| names.contains(&code.name.as_str()));
-    Some(checked.closed && !has_code(&["UNKNOWN_TOOL", "CAPABILITY_MISSING"]))
+    (!checked.bundle_hash.is_empty()).then(|| checked.closed && !has_code(&["UNKNOWN_TOOL", "CAPABILITY_MISSING"]))
 }
 
 fn param_headers(list: &str) -> BTreeMap<String, ParamHeaders> {

@@ -169,12 +169,14 @@ impl Exchange {
         let Some((call, id)) = call else { return Ok(None) };
         let (server, mediator, headers) = (&self.server, &self.mediator, &self.headers);
         let lookup = Lookup { server, mediator, headers, message: &message.text };
-        Box::pin(lookup.tool(&call.tool)).await.map_err(|error| match error {
-            LookupError::NoSession => refused(StatusCode::NOT_FOUND, &error.to_string()),
-            LookupError::Failed(_) => {
-                json_response(StatusCode::OK, tool_error(id, &server.scrubbed(&error.to_string())))
+        match Box::pin(lookup.tool(&call.tool)).await {
+            Ok(listed) => Ok(listed),
+            Err(error @ LookupError::NoSession) => Err(refused(StatusCode::NOT_FOUND, &error.to_string())),
+            Err(error) => {
+                let cause = mediator.on_transport_error(server.scrubbed(&error.to_string())).await;
+                Err(json_response(StatusCode::OK, tool_error(id, &cause)))
             }
-        })
+        }
     }
 
     /// Waits for the server, unless it is silent for too long, the client cancels or leaves, or the gateway stops.
@@ -233,7 +235,7 @@ impl Exchange {
                 }
                 _ => self.mediator.on_error_page(pending, may_have_run, &text).await.unwrap_or_else(|error| error),
             },
-            None if !status.is_success() => self.mediator.on_stray_page(text).await,
+            None if !status.is_success() => self.mediator.on_transport_error(text).await,
             None => match self.landed(&text).await {
                 _ if self.pending.is_some() => {
                     return Err(Failure::unknown(format!(

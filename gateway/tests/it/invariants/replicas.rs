@@ -1,10 +1,12 @@
 //! Invariant: any replica gives the same response, whichever replica has handled the earlier requests of a session.
 
 use assent_ledger::hash::sha256;
+use assent_sdk::{Client, v1};
 use serde_json::json;
 
 use super::clients::{http, request, say};
 use super::rig::{Options, Rig, eventually};
+use crate::{SUBJECT, TENANT, until};
 
 /// A POST to one replica, in a session.
 fn post(port: u16, server: &str, session: &str, body: String) -> reqwest::RequestBuilder {
@@ -32,6 +34,7 @@ async fn a_pin_is_checked_against_the_current_declaration() {
     let tools = format!("  - {{name: pinned, class: tools, action: do, schema: {{type: object}}, pin: \"{pin}\"}}\n");
     let config = r#"
 mcp.locked = { url = "http://UPSTREAM/say?status=401", environment = "prod" }
+mcp.named = { url = "http://UPSTREAM/mcp", environment = "prod", runs = "named" }
 mcp.expired = { url = "http://UPSTREAM/say?status=404", environment = "prod" }"#;
     let (rig, replicas) = start(Options { tools: &tools, config, ..Options::default() }).await;
     for (listed, expected) in [
@@ -53,6 +56,22 @@ mcp.expired = { url = "http://UPSTREAM/say?status=404", environment = "prod" }"#
     assert_eq!((rig.entries("dare.policy.decision").await.len(), rig.upstream_saw("mcp tools/call")), (8, 4));
     let is_warning = |line: &str| line.contains("WARN") && line.contains("locked") && line.contains("status=401");
     assert!(rig.read("gateway.log").lines().any(is_warning));
+    assert!(rig.payloads(&rig.last("assent.run.step").await).await.contains("pin could not be checked"));
+
+    // The dry run that detects a pin has no run, which this setting denies before the policy is read.
+    let settings = v1::ConfigureTenantRequest { tenant: TENANT.to_owned(), opened_runs: true, ..Default::default() };
+    rig.cluster.client().unwrap().configure_tenant(settings, until()).await.unwrap();
+    let (request_id, run_id, subject) = (Client::request_id().unwrap(), "opened".to_owned(), SUBJECT.to_owned());
+    rig.agent
+        .open_run(v1::OpenRunRequest { request_id, run_id, subject, ..Default::default() }, until())
+        .await
+        .unwrap();
+    for (listed, expected) in [("pinned: moves", "hello"), ("pinned: deletes", "TOOL_PIN_MISMATCH")] {
+        std::fs::write(rig.dir().join("data/tools"), listed).unwrap();
+        let request = post(replicas[0], "named", "s", call("pinned", "plain", "ok")).header("assent-run", "opened");
+        let response = text(request).await;
+        assert!(response.contains(expected), "{listed}: {response}");
+    }
 }
 
 /// Each of the tools `one` to `three` redacts its own name, the last through Rego.
