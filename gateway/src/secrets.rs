@@ -143,6 +143,11 @@ impl Secrets {
         self.1.write().unwrap_or_else(PoisonError::into_inner).add(token, &spellings);
     }
 
+    /// Adds every JWT that was issued to an OAuth client, including those that another replica has obtained.
+    pub fn remember_client(&self, id: &str) {
+        self.1.write().unwrap_or_else(PoisonError::into_inner).clients.insert(id.to_owned());
+    }
+
     fn matcher(&self) -> Option<Arc<AhoCorasick>> {
         let mut registry = lock(&self.0);
         if registry.matcher.is_none() {
@@ -165,7 +170,10 @@ impl Secrets {
     fn replace<'a>(&self, matcher: Option<&AhoCorasick>, text: &'a str) -> Cow<'a, str> {
         let Some(matcher) = matcher else { return REPLACEMENT.to_owned().into() };
         let tokens = self.1.read().unwrap_or_else(PoisonError::into_inner);
-        let text = if tokens.is_empty() { text.into() } else { without(text.into(), |plain| tokens.find(plain)) };
+        let mut text = Cow::Borrowed(text);
+        if !tokens.clients.is_empty() {
+            text = without(without(text, |plain| tokens.find(plain)), |plain| tokens.find_issued(plain));
+        }
         drop(tokens);
         without(text, |plain| matcher.find_iter(plain).map(|found| found.range()).collect())
     }

@@ -6,6 +6,12 @@ use std::sync::{Arc, Weak};
 
 use assent_ledger::hash::{Hash, sha256};
 
+use crate::workloads::claims;
+
+/// `{"` in base64.
+const JWT_START: &str = "eyJ";
+/// The claims in which providers name the client of an access token.
+const CLIENT_CLAIMS: [&str; 4] = ["client_id", "azp", "appid", "cid"];
 /// The bytes by which a token is looked up. They are its last, because all JWTs of an issuer begin alike.
 pub const TAIL_BYTES: usize = 6;
 /// The latest tokens that are found even if the gateway has dropped them. At most twice as many are kept.
@@ -29,6 +35,8 @@ fn filter_bit(tail: Tail) -> (usize, u64) {
 /// The digests of tokens, in each of their encodings.
 #[derive(Default)]
 pub struct TokenIndex {
+    /// The gateway's client ids. Without one, there are no tokens.
+    pub clients: BTreeSet<String>,
     spellings: BTreeMap<Hash, Spelling>,
     tails: Tails,
     added: u64,
@@ -63,9 +71,26 @@ struct Spelling {
 }
 
 impl TokenIndex {
-    /// Whether there is no token to find.
-    pub fn is_empty(&self) -> bool {
-        self.spellings.is_empty()
+    /// The places of JWTs that were issued to one of the clients, whether or not this process has obtained them.
+    pub fn find_issued(&self, text: &str) -> Vec<Range<usize>> {
+        let is_issued = |token: &str| {
+            let claims = claims(token).unwrap_or_default();
+            CLIENT_CLAIMS.iter().filter_map(|name| claims.get(name)?.as_str()).any(|id| self.clients.contains(id))
+        };
+        // The end of the base64url text that starts at a position.
+        let end_of = |start: usize| {
+            let rest = text.get(start..).unwrap_or_default().bytes();
+            start + rest.take_while(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(byte)).count()
+        };
+        let next_part = |end: usize| (text.as_bytes().get(end) == Some(&b'.')).then(|| end_of(end + 1));
+        let (mut found, mut end) = (Vec::new(), 0);
+        while let Some(start) = text.get(end..).and_then(|rest| Some(end + rest.find(JWT_START)?)) {
+            end = end_of(start);
+            let whole = next_part(end).and_then(next_part).filter(|end| text.get(start..*end).is_some_and(is_issued));
+            found.extend(whole.map(|end| start..end));
+            end = whole.unwrap_or(end);
+        }
+        found
     }
 
     /// Adds the spellings of a token, which stay for at least as long as the token exists.
@@ -124,6 +149,14 @@ mod tests {
             add(&mut index, text);
         }
         assert_eq!(index.find("é-token longer-a-token-b c-tokenc-token"), [9..25, 26..33, 33..40]);
+    }
+
+    #[test]
+    fn a_jwt_of_a_known_client_is_found_without_being_added() {
+        let index = TokenIndex { clients: ["gateway".to_owned()].into(), ..TokenIndex::default() };
+        let (own, other) = ("eyJhIjoxfQ.eyJhenAiOiJnYXRld2F5In0.c2ln", "eyJhIjoxfQ.eyJhenAiOiJvdGhlciJ9.c2ln");
+        let text = format!("é eyJ eyJ.{other} token={own}. eyJ.{own}");
+        assert_eq!(index.find_issued(&text).into_iter().map(|it| &text[it]).collect::<Vec<_>>(), [own, own]);
     }
 
     #[test]

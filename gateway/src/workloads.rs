@@ -23,7 +23,7 @@ const PENDING_MAX: usize = 256;
 /// A token must remain valid this long, so that the outcome of a short call can still be recorded.
 const EXPIRY_MARGIN_SECONDS: f64 = 5.0;
 /// How long a verification stands. The ledger checks the credential of each decision, but some MCP requests need no decision.
-const RECHECK_AFTER: Duration = Duration::from_secs(5);
+pub const RECHECK_AFTER: Duration = Duration::from_secs(5);
 /// How long the ledger may take to verify a token.
 const VERIFY_TIMEOUT: Duration = Duration::from_secs(10);
 

@@ -166,7 +166,7 @@ fn read_toml<T: serde::de::DeserializeOwned>(path: &Path) -> Result<T, GatewayEr
 }
 
 impl Config {
-    /// Reads and validates a file, without opening the files that it names.
+    /// Reads and validates a file, with its `tool_files`. It opens no secret.
     pub fn read(path: &Path) -> Result<Config, GatewayError> {
         let mut config: Config = read_toml(path)?;
         config.directory = path.parent().unwrap_or(Path::new(".")).to_owned();

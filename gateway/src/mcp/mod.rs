@@ -13,4 +13,5 @@ mod reply;
 pub mod route;
 pub mod server;
 pub mod sessions;
+mod streams;
 mod upstream;

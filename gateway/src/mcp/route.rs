@@ -18,7 +18,7 @@ use super::exchange::Exchange;
 use super::headers::{self, SESSION};
 use super::reply::MESSAGE_BYTES_MAX;
 use super::server::Server;
-use super::sessions;
+use super::{sessions, streams};
 use crate::answer::{json_response, refused};
 use crate::callers::Caller;
 use crate::gateway::Gateway;
@@ -70,6 +70,7 @@ pub async fn handle(
     let parent = message.as_ref().and_then(|message| traced::of_message(&headers, message.text.as_bytes()));
     let is_handshake = message.as_ref().is_some_and(|message| message.method == "initialize");
     let agent = message.as_ref().and_then(|message| message.agent.clone());
+    let is_open_ended = streams::is_open_ended(&method, message.as_ref());
     let forwarded = Forwarded { method, headers: passed, message, parent, ticket: Some(ticket) };
     let mut response = exchange(&gateway, &server, mediator, forwarded).await;
     let agent = agent.filter(|_| response.status().is_success());
@@ -80,18 +81,18 @@ pub async fn handle(
         (session, _) => session_id(&gateway, &caller, &server.name, session, None).await.unwrap_or_default(),
     };
     response.headers_mut().extend(id.map(|id| (SESSION, id)));
-    Ok(response)
+    Ok(if is_open_ended { streams::while_authenticated(gateway, &headers, response) } else { response })
 }
 
 /// Runs a request's exchange with a server. The response has the server's own session id.
 pub async fn exchange(gateway: &Gateway, server: &Arc<Server>, mediator: Mediator, forwarded: Forwarded) -> Response {
     let Forwarded { method, headers, message, parent, ticket } = forwarded;
-    let is_open_ended =
-        method == Method::GET || message.as_ref().is_some_and(|message| message.method == "subscriptions/listen");
+    let is_open_ended = streams::is_open_ended(&method, message.as_ref());
     let slot = match if is_open_ended { gateway.capacity.stream() } else { gateway.capacity.call().await } {
         Ok(slot) => slot,
         Err(overloaded) => return overloaded.response(),
     };
+    let ticket = ticket.filter(|_| !is_open_ended);
     let (sender, response) = tokio::sync::oneshot::channel();
     let exchange =
         Exchange::new(gateway, server.clone(), mediator, headers, Downstream::Waiting(sender), is_open_ended);

@@ -42,12 +42,14 @@ impl CallerToken {
         mediator.attachment().cloned().unwrap_or_default()
     }
 
+    /// Whether it can no longer be exchanged. A call that is running by then keeps the token that it has.
+    pub(super) fn has_expired(&self) -> bool {
+        self.0.as_ref().is_some_and(|token| token.expires <= unix_seconds())
+    }
+
     /// The token's text, and the cache for its exchanges at one authorization server.
     pub(super) fn exchange_at(&self, source: &str) -> Result<(Arc<String>, Arc<TokenCache>), &'static str> {
         let token = self.0.as_ref().ok_or("token exchange needs a caller that sends a trusted issuer's token")?;
-        if token.expires <= unix_seconds() {
-            return Err("the caller's token has expired");
-        }
         let mut exchanged = token.exchanged.lock().unwrap_or_else(PoisonError::into_inner);
         Ok((token.text.clone(), exchanged.entry(source.to_owned()).or_default().clone()))
     }
@@ -59,7 +61,7 @@ mod tests {
 
     #[test]
     fn exchanged_tokens_end_with_the_callers() {
-        assert!(CallerToken::new("token", unix_seconds()).exchange_at("a").is_err());
+        assert!(CallerToken::new("token", unix_seconds()).has_expired());
         let token = CallerToken::new("token", f64::MAX);
         let [first, again, other] = ["a", "a", "b"].map(|source| Arc::downgrade(&token.exchange_at(source).unwrap().1));
         assert!(first.ptr_eq(&again) && !first.ptr_eq(&other) && first.strong_count() == 1);

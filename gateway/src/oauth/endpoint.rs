@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use assent_platform::http::is_secure;
 use futures::future::BoxFuture;
+use hyper::header::{AUTHORIZATION, HeaderValue};
 use oauth2::basic::{BasicClient, BasicRequestTokenError, BasicTokenType};
 use oauth2::{
     AsyncHttpClient, AuthType, ClientId, ClientSecret, HttpRequest, HttpResponse, Scope, TokenResponse, TokenUrl,
@@ -80,6 +81,7 @@ impl TokenEndpoint {
         let ca = settings.ca.as_ref().map(|path| directory.join(path));
         let client = WebClient::new(networks, ca.as_deref(), REQUEST_TIMEOUT)?;
         client.check_address(&url)?;
+        secrets.remember_client(&settings.client_id);
         Ok(TokenEndpoint {
             url,
             client_id: ClientId::new(settings.client_id.clone()),
@@ -135,6 +137,10 @@ impl TokenEndpoint {
     /// Follows no redirect, which would take the client secret elsewhere.
     async fn send(&self, request: HttpRequest) -> Result<HttpResponse, TransportError> {
         let (head, mut form) = request.into_parts();
+        if let Some(Ok(basic)) = head.headers.get(AUTHORIZATION).map(HeaderValue::to_str) {
+            // The library escapes the secret before it encodes it, so this is no spelling of the file's content.
+            self.secrets.remember(&format!("{} {}", self.url, *self.client_id), basic);
+        }
         if self.grant == Grant::TokenExchange {
             // The library has no extension grants, and RFC 8693 differs only in the parameters.
             let others = form_urlencoded::parse(&form).filter(|(name, _)| name != "grant_type");

@@ -62,8 +62,11 @@ impl TokenSource {
             Some(own) => (None, own.clone()),
             None => caller.exchange_at(&self.name).map(|(text, cache)| (Some(text), cache)).map_err(failed)?,
         };
-        let source = self.clone();
+        let (source, has_expired) = (self.clone(), subject_token.is_some() && caller.has_expired());
         let fetch = move || async move {
+            if has_expired {
+                return Err("the caller's token has expired".to_owned());
+            }
             let fetched = source.endpoint.fetch(subject_token.as_ref()).await;
             fetched.inspect_err(|cause| tracing::warn!(oauth = source.name, cause, "could not obtain an access token"))
         };

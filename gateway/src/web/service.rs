@@ -82,11 +82,11 @@ fn sensitive(name: &HeaderName, value: &str) -> Result<HeaderValue, String> {
     Ok(value)
 }
 
-/// Whether a 401 refuses the token (RFC 6750), so that nothing ran. Without a challenge, it may be one that the service got midway from another.
-fn has_bearer_challenge(response: &Response) -> bool {
+/// Whether a 401 refuses the token (RFC 6750), so that nothing ran. Any other may be one that the service got midway from another.
+fn is_invalid_token(response: &Response) -> bool {
     let challenges = response.headers().get_all(header::WWW_AUTHENTICATE).iter();
-    let mut parts = challenges.filter_map(|value| value.to_str().ok()).flat_map(|value| value.split(','));
-    parts.any(|part| part.split_whitespace().next().is_some_and(|scheme| scheme.eq_ignore_ascii_case("bearer")))
+    let mut words = challenges.filter_map(|value| value.to_str().ok()).flat_map(|value| value.split([',', ' ']));
+    words.any(|word| ["error=invalid_token", "error=\"invalid_token\""].contains(&word))
 }
 
 impl Service {
@@ -231,7 +231,7 @@ impl Service {
             }
             if let Some((token, cache)) = sent_token {
                 cache.discard(&token);
-                if std::mem::take(&mut may_repeat) && (method.is_safe() || has_bearer_challenge(&response)) {
+                if std::mem::take(&mut may_repeat) && (method.is_safe() || is_invalid_token(&response)) {
                     continue;
                 }
             }

@@ -59,9 +59,11 @@ impl ProviderState {
             self.calls.push((token.clone(), is_valid));
         }
         match (is_valid, path) {
-            (false, _) => (StatusCode::UNAUTHORIZED, [("www-authenticate", "Basic, bearer realm=a")]).into_response(),
+            (false, _) => (StatusCode::UNAUTHORIZED, [("www-authenticate", r#"Basic, Bearer error="invalid_token""#)])
+                .into_response(),
             // These fail after the call has run.
-            (true, "/401") => StatusCode::UNAUTHORIZED.into_response(),
+            (true, "/401") => (StatusCode::UNAUTHORIZED, [("www-authenticate", "Bearer")]).into_response(),
+            (true, "/jwt") => format!("got eyJ.{}.c2ln", BASE64.encode(r#"{"azp":"the gateway"}"#)).into_response(),
             (true, "/500") => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
             (true, _) => {
                 let content = json!([{"type": "text", "text": format!("got {token}")}]);
@@ -156,6 +158,10 @@ async fn a_token_is_shared_and_renewed_and_no_call_runs_twice() {
         assert!(text.starts_with(&format!(r#"{{"status":"{status}""#)), "{path}: {text}");
         assert_eq!(provider.calls(), calls, "{path}");
     }
+
+    // This token stands for one that another replica has obtained.
+    assert!(call(&it, &caller, tool("jwt")).await.contains("got [secret]"));
+    provider.calls();
 
     // The service would accept this token forever, so only its lifetime ends it.
     provider.state().lifetime = Some(0);
@@ -275,9 +281,12 @@ async fn a_client_learns_where_to_sign_in_and_needs_a_token_for_this_resource() 
     it.gateway = Gateway::configured(it.directory.path(), &format!("{settings}, audiences = ['assent']}}"));
     let token = it.token("email", "ada@acme.example");
     assert_eq!(statuses(&it, &token).await, [200, 200]);
+    let stream = it.http.get(format!("https://127.0.0.1:{}/mcp", it.gateway.port));
+    let stream = stream.bearer_auth(&token).send().await.unwrap().error_for_status().unwrap();
     // A person is also disabled by their address. Signing in again would not help, so the status is not 401.
     it.assent("principal register ada@acme.example");
     it.assent("principal disable ada@acme.example");
+    tokio::time::timeout(Duration::from_secs(60), stream.text()).await.expect("the stream ends").unwrap();
     eventually("the caller is refused", async || statuses(&it, &token).await == [403, 403]).await;
 }
 

@@ -31,6 +31,8 @@ use crate::request::BadRequest;
 
 /// How long a server may take for `ping` or `server/discover`. Some ignore a method that they do not know.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(4);
+/// The error when a stdio or HTTP+SSE server's session is gone.
+pub const SESSION_LOST: &str = "a server's session has ended or is on another replica; start a new session. Several replicas need session affinity";
 
 /// A server, ready for messages.
 pub struct Connection {
@@ -125,8 +127,10 @@ impl Connection {
     pub async fn open(request: &Arc<Request>, server: Arc<Server>, is_for_all: bool) -> Result<Connection, String> {
         if let Some(link) = request.session.links.get(&server.name) {
             let connection = Connection::over(request, server.clone(), link.clone(), is_for_all)?;
-            if !connection.is_lost().await? {
-                return Ok(connection);
+            let Some(status) = connection.refusal().await? else { return Ok(connection) };
+            // A call must not continue in a new process, which lacks the state that earlier calls have left. A bridge returns 400 to another end user.
+            if server.upstream.is_bridged() && status == StatusCode::NOT_FOUND && !is_for_all {
+                return Err(SESSION_LOST.to_owned());
             }
             tracing::info!(server = server.name, "the server has lost a session; /mcp uses a temporary one");
         }
@@ -188,10 +192,10 @@ impl Connection {
         Ok(result)
     }
 
-    /// Whether the server no longer knows the session. The specification asks for 404, and many servers return 400.
-    async fn is_lost(&self) -> Result<bool, String> {
+    /// The status, if the server no longer knows the session. The specification asks for 404, and many servers return 400.
+    async fn refusal(&self) -> Result<Option<StatusCode>, String> {
         if self.link.1.is_none() {
-            return Ok(false);
+            return Ok(None);
         }
         let ping = own_request("ping", &json!({}))?;
         let status = async {
@@ -201,10 +205,10 @@ impl Connection {
             Ok::<_, Failure>(status)
         };
         match timeout(PROBE_TIMEOUT, status).await {
-            Ok(Ok(status)) => Ok([StatusCode::NOT_FOUND, StatusCode::BAD_REQUEST].contains(&status)),
+            Ok(Ok(status)) => Ok([StatusCode::NOT_FOUND, StatusCode::BAD_REQUEST].contains(&status).then_some(status)),
             Ok(Err(failure)) if !failure.may_have_run => Err(failure.message),
             // A server that is busy with another call, or mishandles `ping`, still has the session.
-            _ => Ok(false),
+            _ => Ok(None),
         }
     }
 

@@ -11,12 +11,12 @@ use axum::response::{IntoResponse, Response};
 use serde_json::json;
 use tokio::sync::oneshot;
 
-use super::connection::{Connection, Messages};
+use super::connection::{Connection, Messages, SESSION_LOST};
 use super::lists::{List, PROMPTS, TOOLS};
 use super::raw;
 use super::request::Request;
 use super::session::{packed, unpacked};
-use crate::answer::json_response;
+use crate::answer::{json_response, refused};
 use crate::mcp::downstream::Downstream;
 use crate::mcp::server::Server;
 use crate::request::BadRequest;
@@ -114,6 +114,7 @@ impl Destination {
             };
             match opened {
                 Ok((connection, text)) => relay(&connection, &text, (&id, &message), client).await,
+                Err(cause) if cause == SESSION_LOST => client.respond(refused(StatusCode::NOT_FOUND, &cause)),
                 Err(cause) => {
                     client.send(error_for(&id, &message, &format!("The request was not sent: {cause}."))).await
                 }
@@ -219,7 +220,12 @@ pub async fn translated(connection: &Connection, method: &str, text: &str) -> Op
         return Some(text);
     }
     let offered = |uri: &str| Some(request.gateway.endpoint.names.offered_uri(server, uri)).filter(|new| new != uri);
-    let link = |uri: &str| offered(uri).filter(|_| !uri.starts_with("https://") && !uri.starts_with("http://"));
+    // A URI without a prefix would be read from the unprefixed server.
+    let is_fetched = |uri: &str| {
+        request.gateway.config.unprefixed_server.is_none()
+            && (uri.starts_with("https://") || uri.starts_with("http://"))
+    };
+    let link = |uri: &str| offered(uri).filter(|_| !is_fetched(uri));
     let text = URIS.iter().fold(text, |text, path| raw::replaced(&text, path, &offered).unwrap_or(text));
     Some(LINKS.iter().fold(text, |text, path| raw::replaced(&text, path, &link).unwrap_or(text)))
 }

@@ -12,7 +12,7 @@ use tokio::time::timeout;
 use super::connection::Connection;
 use super::raw;
 use super::request::{Request, SERVER_TIMEOUT};
-use super::session::{Session, VERSIONS, own_info, packed};
+use super::session::{Link, Session, VERSIONS, own_info, packed};
 use crate::mcp::headers::SESSION;
 use crate::mcp::server::Server;
 use crate::request::BadRequest;
@@ -85,8 +85,11 @@ pub async fn initialize(request: &Arc<Request>, id: &Id, message: &ClientMessage
 
 /// Sends a message to each server that takes part in the session, or without a message ends their sessions.
 pub async fn tell_all(request: &Arc<Request>, message: Option<&str>) {
+    // Without a session, a server cannot tell whose request an id means.
+    let needs_session = message.is_some_and(|message| raw::at(message, &["params", "requestId"]).is_some());
+    let is_told = move |link: &&Link| !link.is_stateless() && (link.1.is_some() || !needs_session);
     let tell = |server: Arc<Server>| async move {
-        let Some(link) = request.session.links.get(&server.name).filter(|link| !link.is_stateless()) else {
+        let Some(link) = request.session.links.get(&server.name).filter(is_told) else {
             return Ok(());
         };
         let connection = Connection::over(request, server, link.clone(), true)?;

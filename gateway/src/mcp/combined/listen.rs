@@ -86,7 +86,12 @@ impl Source {
 
     /// A server's stream; `None` if the server has none.
     async fn open(&self, server: &Arc<Server>) -> Result<Option<(Connection, Messages)>, String> {
-        let connection = Connection::open(&self.request, server.clone(), true).await?;
+        let connection = match (server.upstream.is_bridged(), self.request.session.links.get(&server.name)) {
+            (false, _) => Connection::open(&self.request, server.clone(), true).await?,
+            (true, Some(link)) => Connection::over(&self.request, server.clone(), link.clone(), true)?,
+            // A process that is started only for this stream would serve no call, and keep others from starting.
+            (true, None) => return Ok(None),
+        };
         let names = &self.request.gateway.endpoint.names;
         let resources = self.filter.resource_subscriptions.iter().filter_map(|uri| names.resource(uri));
         let uris: Vec<_> = resources.filter(|(of, _)| *of == server.name).map(|(_, uri)| uri.to_owned()).collect();
@@ -123,6 +128,10 @@ impl Source {
                     let since = Instant::now();
                     while let Some(text) = messages.next().await {
                         self.pass(&connection, &text).await;
+                    }
+                    // Its session has ended, or a newer stream of the client has replaced this one.
+                    if server.upstream.is_bridged() {
+                        return;
                     }
                     if since.elapsed() > PAUSES.1 {
                         backoff.reset();

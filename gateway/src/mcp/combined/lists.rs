@@ -49,7 +49,7 @@ impl List {
             let mut messages = connection.send(Some(&own_request(self.method, &params)?)).await;
             let Some(page) = messages.result().await else {
                 // Most servers lack some kinds of list.
-                return if self == TOOLS { Err(format!("`{}` failed", self.method)) } else { Ok(items) };
+                return if self == TOOLS || bytes > 0 { Err(format!("`{}` failed", self.method)) } else { Ok(items) };
             };
             for item in raw::elements(raw::at(&page, &[self.member]).unwrap_or_default()) {
                 items.extend(raw::string(item, &[self.key]).map(|key| (key, item.to_owned())));

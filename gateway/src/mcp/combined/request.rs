@@ -39,8 +39,8 @@ pub struct Request {
     pub headers: HeaderMap,
     /// The request's place in a trace.
     pub parent: Option<TraceContext>,
-    /// The message's place in the queue of large ones.
-    pub _ticket: Ticket,
+    /// The message's place in the queue of large ones. A stream that stays open has given it up.
+    pub _ticket: Option<Ticket>,
 }
 
 impl Request {

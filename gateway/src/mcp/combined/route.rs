@@ -22,6 +22,7 @@ use crate::gateway::Gateway;
 use crate::mcp::exchange::HEADER_MISMATCH;
 use crate::mcp::headers::{self, METHOD, NAME, ParamHeaders, SESSION, VERSION};
 use crate::mcp::route::{RUN, crashed, open_session, read};
+use crate::mcp::streams;
 use crate::request::{self, BadRequest};
 use crate::traced;
 
@@ -56,18 +57,27 @@ pub async fn handle(
     let mediator = own_mediator(&gateway, &caller, &session, request::single_header(&headers, RUN)?, text)?;
     let caller = caller.for_end_user(mediator.end_user().map(str::to_owned)).map_err(BadRequest::new)?;
     let parent = traced::of_message(&headers, text.as_bytes());
-    let request = Arc::new(Request { gateway, caller, mediator, session, headers: passed, parent, _ticket: ticket });
-    match message {
-        Some(message) => Box::pin(dispatch(request, message)).await,
+    let watched = streams::is_open_ended(&method, message.as_ref()).then(|| gateway.clone());
+    let _ticket = Some(ticket).filter(|_| watched.is_none());
+    let request = Arc::new(Request { gateway, caller, mediator, session, headers: passed, parent, _ticket });
+    let response = match message {
+        Some(message) => Box::pin(dispatch(request, message)).await?,
         None if request.session.is_stateless() => {
-            Err(BadRequest(StatusCode::METHOD_NOT_ALLOWED, format!("protocol version {STATELESS} uses only POST")))
+            return Err(BadRequest(
+                StatusCode::METHOD_NOT_ALLOWED,
+                format!("protocol version {STATELESS} uses only POST"),
+            ));
         }
-        None if method == Method::GET => Ok(listen::open(request, None).await),
+        None if method == Method::GET => listen::open(request, None).await,
         None => {
             handshake::tell_all(&request, None).await;
-            Ok(StatusCode::OK.into_response())
+            StatusCode::OK.into_response()
         }
-    }
+    };
+    Ok(match watched {
+        Some(gateway) => streams::while_authenticated(gateway, &headers, response),
+        None => response,
+    })
 }
 
 /// The mediator of the gateway's own tools, with the end user and the run that a request names. Like `/v1/call`, they accept any run.

@@ -195,15 +195,21 @@ impl Bridge {
         }
     }
 
-    /// Takes a place for a new session. Many clients never end theirs, so at a limit it replaces one that the subject no longer uses.
+    /// Takes a place for a new session. Many clients never end theirs, so at a limit it replaces an unused one: the subject's own, or else
+    /// one of a subject that has more.
     fn reserve(&self, id: &str, subject: &str) -> Result<CancellationToken, Refusal> {
         let mut sessions = self.sessions();
-        let own = || sessions.values().filter(|place| place.subject == subject);
-        let reached =
-            [(own().count(), self.most_per_subject, "sessions_per_subject"), (sessions.len(), self.most, "sessions")];
+        let count = |subject: &str| sessions.values().filter(|place| place.subject == subject).count();
+        let own = count(subject);
+        let reached = [(own, self.most_per_subject, "sessions_per_subject"), (sessions.len(), self.most, "sessions")];
         if let Some((_, most, setting)) = reached.into_iter().rfind(|(count, most, _)| *count >= *most as usize) {
-            let unused = own().filter_map(|place| place.session.as_ref());
-            let unused = unused.filter_map(|session| Some((session.unused_since()?, session)));
+            let is_replaceable = |other: &str| {
+                other == subject || (own < self.most_per_subject as usize && (own == 0 || own + 1 < count(other)))
+            };
+            let unused = sessions.values().filter_map(|place| place.session.as_ref());
+            let unused =
+                unused.filter_map(|session| Some(((session.subject != subject, session.unused_since()?), session)));
+            let unused = unused.filter(|(_, session)| is_replaceable(&session.subject));
             let Some((_, oldest)) = unused.min_by_key(|(since, _)| *since) else {
                 let cause = format!(
                     "{} has reached its limit, {setting} = {most}; end a session or try again later",

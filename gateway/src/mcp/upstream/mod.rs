@@ -58,9 +58,14 @@ impl Upstream {
         }
     }
 
+    /// Whether each session is a process or a stream of this replica.
+    pub const fn is_bridged(&self) -> bool {
+        matches!(self, Upstream::Bridged(_))
+    }
+
     /// A notice for operators, if all requests of a session must reach the same replica.
     pub fn affinity(&self) -> Option<&'static str> {
-        matches!(self, Upstream::Bridged(_)).then_some(
+        self.is_bridged().then_some(
             "each session exists on one replica, so with several replicas the load balancer needs session affinity",
         )
     }

@@ -187,6 +187,14 @@ impl Placement {
 
     fn body(&self, arguments: &Arguments, mut form: Pairs) -> Result<Option<String>, String> {
         if let Some((name, value, settings)) = self.given(Place::Body, arguments).next() {
+            // A rule about a query argument does not see a member of the body, which a framework may read in its place.
+            let in_query = self.listed.iter().flatten().filter(|(_, settings)| settings.place == Place::Query);
+            for (argument, settings) in
+                in_query.filter(|(name, _)| arguments.get(name).is_none_or(|it| *it == Argument::Null))
+            {
+                let origin = format!("the argument {argument}; use that instead of a member of {name}");
+                form.variables.reserve(settings.name.as_ref().unwrap_or(argument), origin);
+            }
             return match (self.format, value) {
                 (BodyFormat::Json, Argument::Object(members)) => json_object(members, &form.variables),
                 (BodyFormat::Json, _) => Ok(value.to_json()),

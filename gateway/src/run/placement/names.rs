@@ -8,7 +8,7 @@ use hyper::header::HeaderName;
 use crate::url_syntax::OVERRIDES;
 
 /// Headers that identify the caller, or that route, frame or decode the request.
-const RESERVED_HEADERS: &str = "authorization proxy-authorization cookie host forwarded x-real-ip content-length content-type \
+const RESERVED_HEADERS: &str = "authorization proxy-authorization cookie host forwarded x-host x-real-ip x-client-ip true-client-ip content-length content-type \
                                 content-encoding accept-encoding transfer-encoding connection keep-alive upgrade expect te trailer";
 
 /// A header's name as CGI and its successors compare it.
@@ -19,7 +19,9 @@ pub fn header_key(name: &str) -> String {
 /// Parses the name of a header that an argument sets.
 pub fn argument_header(name: &str) -> Result<HeaderName, String> {
     let key = header_key(name);
-    if RESERVED_HEADERS.split(' ').chain(OVERRIDES).any(|reserved| reserved == key) || key.starts_with("x-forwarded-") {
+    if RESERVED_HEADERS.split(' ').chain(OVERRIDES).any(|reserved| reserved == key)
+        || ["x-forwarded-", "x-original-"].iter().any(|start| key.starts_with(start))
+    {
         return Err(format!("no argument may set the header {name}"));
     }
     name.parse().map_err(|_| format!("{name:?} is not a valid header name"))

@@ -105,6 +105,7 @@ fn no_second_spelling_sets_a_parameter() {
         (r#""d":{"x][y":1}"#, "bracket"),
         (r#""d":{"x":1,"X":2}"#, "already set"),
         (r#""n":1,"b":{"n":5000}"#, "already set"),
+        (r#""b":{"N":5000}"#, "use that instead"),
         (r#""c":["public,private"]"#, "delimiter"),
         (r#""c":[]"#, "empty list"),
         (r#""h":"a\r\nhost: b""#, "printable ASCII"),
@@ -117,7 +118,15 @@ fn no_second_spelling_sets_a_parameter() {
 
 #[test]
 fn settings_that_cannot_work_are_rejected() {
-    for name in ["Authorization", "HOST", "cookie", "Content_Length", "X-HTTP-Method-Override", "X-Forwarded-Host"] {
+    for name in [
+        "Authorization",
+        "HOST",
+        "cookie",
+        "Content_Length",
+        "X-HTTP-Method-Override",
+        "X-Forwarded-Host",
+        "X-Original-Method",
+    ] {
         fails(&format!("arguments.a = {{ in = 'header', name = '{name}' }}"), "{}", "no argument may set");
     }
     for (settings, cause) in [

@@ -11,7 +11,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::invariants::rig::eventually;
+use crate::invariants::rig::{eventually, upstream_script};
 use crate::sql::secret;
 use crate::{Gateway, TENANT, settle, until};
 use client::Client;
@@ -256,6 +256,26 @@ async fn changes_are_announced_and_a_server_that_is_down_stops_no_other() {
     assert_eq!(listed["tools"][1]["inputSchema"]["required"], json!(["what"]), "{listed}");
     drop((changes, subscription));
     eventually("the temporary sessions have ended", async || site.wiki.setup().sessions.is_empty()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_call_never_moves_to_another_process_and_a_subscription_starts_none() {
+    let (command, path) = (json!(["python3", upstream_script(), "session"]), json!(env!("PATH")));
+    let stdio = format!("{{ command = {command}, environment = {{ PATH = {path} }} }}");
+    let site = Site::start(&format!("mcp.local = {{ environment = 'prod', sessions = 1, stdio = {stdio} }}")).await;
+    std::fs::create_dir(site.directory.path().join("data")).unwrap();
+    std::fs::write(site.directory.path().join("data/tools"), "other").unwrap();
+    let [one, two] = &site.replicas;
+    let filter = json!({"notifications": {"toolsListChanged": true}});
+    let mut subscription = Client::STATELESS.start(one, "subscriptions/listen", filter).await;
+    subscription.next().await;
+    let (client, _) = Client::initialize(one).await;
+    for (replica, status) in [(one, 200), (two, 404), (one, 200)] {
+        let mut response = client.start(replica, "tools/call", json!({"name": "local__other"})).await;
+        assert_eq!(response.0.status(), status);
+        let text = response.next().await.to_string();
+        assert!(text.contains(if status == 200 { "UNKNOWN_TOOL" } else { "session affinity" }), "{text}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
