@@ -155,7 +155,8 @@ impl TokenEndpoint {
             return Err(fault(format!("returned {status}")));
         }
         let body = Body::new(response).whole(RESPONSE_BYTES_MAX).await;
-        let mut response = HttpResponse::new(body.map_err(|error| fault(format!("returned {status}, but {error}")))?);
+        let body = body.map_err(|error| fault(format!("returned {status}, but {error}")))?;
+        let mut response = HttpResponse::new(with_numeric_lifetime(&body).unwrap_or(body));
         *response.status_mut() = status;
         Ok(response)
     }
@@ -180,4 +181,12 @@ impl TokenEndpoint {
     fn fault(&self, what: &str) -> String {
         format!("{} {what}", authority(&self.url))
     }
+}
+
+/// The response with `expires_in` as a number, if it is a string of digits, as from Microsoft Entra's version 1 endpoint.
+fn with_numeric_lifetime(body: &[u8]) -> Option<Vec<u8>> {
+    let mut response: serde_json::Value = serde_json::from_slice(body).ok()?;
+    let lifetime = response.get_mut("expires_in")?;
+    *lifetime = lifetime.as_str()?.parse::<u64>().ok()?.into();
+    serde_json::to_vec(&response).ok()
 }

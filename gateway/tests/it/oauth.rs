@@ -48,7 +48,7 @@ impl ProviderState {
         }
         let token = format!("obtained/{subject}+{}", self.requests.len());
         self.valid.push(token.clone());
-        axum::Json(json!({"access_token": token, "token_type": "Bearer", "expires_in": self.lifetime})).into_response()
+        axum::Json(json!({"access_token": token, "token_type": "Bearer", "expires_in": self.lifetime.map(|seconds| seconds.to_string())})).into_response()
     }
 
     fn serve(&mut self, path: &str, authorization: &str, body: &str) -> Response {
