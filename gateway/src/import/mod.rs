@@ -136,10 +136,11 @@ impl Import {
         report: &mut Vec<String>,
     ) -> Result<Vec<Tool>, String> {
         let (mut tools, mut taken, mut all_bytes, mut least_bytes) = (Vec::new(), BTreeSet::new(), 0, 0);
+        let credentials = operation::credentials(description);
         for (name, operation) in named {
             let reported = report.len();
             let draft = match taken.insert(name) {
-                true => operation.draft(description, all, &self.target),
+                true => operation.draft(description, all, &self.target, &credentials),
                 false => Err(format!("another operation has the name {name}")),
             };
             match draft.and_then(|draft| self.tool(description, name, operation, draft, report)) {

@@ -77,6 +77,7 @@ impl<'a> Operation<'a> {
         description: &'a Description,
         all: &[Operation<'a>],
         target: &Target,
+        credentials: &[Key<'_>],
     ) -> Result<Draft<'a>, String> {
         if self.method == "TRACE" {
             return Err("TRACE would echo the credentials".to_owned());
@@ -101,7 +102,6 @@ impl<'a> Operation<'a> {
                 input.excluded.insert(literal);
             }
         }
-        let credentials = credentials(description);
         for (&(location, name), &parameter) in parameters.iter().filter(|((location, _), _)| *location != "path") {
             // OpenAPI ignores these three.
             let is_ignored = ["accept", "content-type", "authorization"].contains(&header_key(name).as_str());
@@ -162,7 +162,7 @@ impl<'a> Operation<'a> {
 }
 
 /// The parameters that security schemes use.
-fn credentials(description: &Description) -> Vec<Key<'_>> {
+pub fn credentials(description: &Description) -> Vec<Key<'_>> {
     let schemes = entries(member(&description.root, "components"), "securitySchemes").take(PARAMETERS_MAX);
     let schemes = schemes.filter_map(|(_, scheme)| description.resolve(scheme).ok());
     schemes.filter_map(|scheme| member(scheme, "in").as_str().zip(member(scheme, "name").as_str())).collect()
