@@ -100,7 +100,9 @@ def differences(name: str, source: str, selections: dict[str, list[str]]) -> dic
         server = start_server(stack, directory)
         gateway = start_gateway(stack, directory, server)
         urls = {"direct": server, "/mcp/SERVER": f"{gateway}/mcp/reference", "/mcp": f"{gateway}/mcp"}
-        results = {route: dict(run(url, directory / route.replace("/", "_"), selections)) for route, url in urls.items()}
+        results = {
+            route: dict(run(url, directory / route.replace("/", "_"), selections)) for route, url in urls.items()
+        }
     worse = {}
     for route, found in results.items():
         counts = [f"{sum(status == each for status, _ in found.values())} {each.lower()}" for each in STATUSES[1:]]
@@ -124,7 +126,9 @@ def main() -> None:
     problems += [f"{key}: no longer differs; remove it from differences.json" for key in explained - found.keys()]
     # Shows that the differences in this scenario are the reference server's.
     stateless = {"2026-07-28": ["--scenario", "server-stateless", "--spec-version", "2026-07-28"]}
-    problems += [f"corrected server: {key}: {text}" for key, text in differences("corrected", corrected, stateless).items()]
+    problems += [
+        f"corrected server: {key}: {text}" for key, text in differences("corrected", corrected, stateless).items()
+    ]
     sys.exit("\n".join([*problems, f"The results are in {WORK}."]) if problems else 0)
 
 

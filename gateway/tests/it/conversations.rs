@@ -99,7 +99,7 @@ fn approval_in(response: &str) -> String {
 
 fn mcp_call(params: Value) -> Value {
     let mut call = json!({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params});
-    call["params"]["name"] = json!("web");
+    call["params"].as_object_mut().unwrap().entry("name").or_insert(json!("web"));
     call
 }
 
@@ -123,6 +123,16 @@ async fn an_approval_serves_only_its_end_user_on_every_api() {
             mcp_call(json!({"arguments": arguments("mcp"), "_meta": {"assent/end-user": null}})),
             "/params/_meta/assent~1end-user",
         ),
+        (
+            "/mcp",
+            mcp_call(json!({"arguments": arguments("own"), "_meta": {"assent/end-user": null}})),
+            "/params/_meta/assent~1end-user",
+        ),
+        (
+            "/mcp",
+            mcp_call(json!({"name": "prod__web", "arguments": arguments("all"), "_meta": {"assent/end-user": null}})),
+            "/params/_meta/assent~1end-user",
+        ),
         ("/v1/dare/tool-request", envelope, "/none"),
     ] {
         let waiting = shop.send(0, path, &[("assent-end-user", "=?base64?Wm/Dqw==?=")], &body).await;
@@ -140,7 +150,7 @@ async fn an_approval_serves_only_its_end_user_on_every_api() {
             None => &[("assent-end-user", "Zoë")],
         };
         let ran = shop.send(1, path, headers, &named).await;
-        assert!(ran.contains(r#""text":"ran""#) || ran.contains(r#""allow":true"#), "{path}: {ran}");
+        assert!(ran.replace('\\', "").contains(r#""text":"ran""#) || ran.contains(r#""allow":true"#), "{path}: {ran}");
     }
 }
 
@@ -159,6 +169,15 @@ async fn the_agent_answers_a_question_and_is_told_of_a_change() {
     shop.vote(&waiting, v1::ApprovalAction::Modify, r#"{"mode":"ask","amount":50}"#).await;
     let done = post("/v1/call", &call).await;
     assert!(done["status"] == "done" && done["notice"].as_str().unwrap().contains(r#""amount":50"#), "{done}");
+
+    let call = |answer: Value| mcp_call(json!({"arguments": {"mode": "ask", "amount": 7, "assent_answer": answer}}));
+    let waiting = shop.send(0, "/mcp", &[], &call(Value::Null)).await;
+    shop.vote(&waiting, v1::ApprovalAction::RequestMoreInfo, "why?").await;
+    assert!(shop.send(0, "/mcp", &[], &call(Value::Null)).await.contains("`assent_answer`"));
+    assert!(shop.send(1, "/mcp", &[], &call(json!("it broke"))).await.contains("have your answer"));
+    shop.vote(&waiting, v1::ApprovalAction::Modify, r#"{"mode":"ask","amount":5}"#).await;
+    let done = post("/mcp", &call(Value::Null)).await;
+    assert!(done["result"]["content"][1]["text"].as_str().unwrap().contains(r#""amount":5"#), "{done}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -46,7 +46,8 @@ fn modified(path: &Path) -> Option<SystemTime> {
 fn read(path: &Path) -> Result<Declarations, GatewayError> {
     #[derive(Deserialize)]
     struct Policy {
-        tools: Vec<Declaration>,
+        #[serde(default)]
+        tools: Vec<Value>,
     }
     let unreadable = |cause: String| GatewayError(format!("cannot read {}: {cause}", path.display()));
     let text = std::fs::read_to_string(path).map_err(|error| unreadable(error.to_string()))?;
@@ -54,7 +55,10 @@ fn read(path: &Path) -> Result<Declarations, GatewayError> {
     let options = serde_saphyr::options! { strict_booleans: true };
     let policy: Policy =
         serde_saphyr::from_str_with_options(&text, options).map_err(|error| unreadable(error.to_string()))?;
-    let tools = policy.tools.into_iter().map(|tool| (tool.name.clone(), tool)).collect();
+    // In the short form a tool can be just its name.
+    let tools = policy.tools.into_iter().filter(Value::is_object).map(serde_json::from_value);
+    let tools = tools.map(|tool| tool.map(|tool: Declaration| (tool.name.clone(), tool))).collect::<Result<_, _>>();
+    let tools = tools.map_err(|error| unreadable(format!("a tool is malformed: {error}")))?;
     Ok(Declarations { digest: sha256(&[text.as_bytes()]).to_string(), tools })
 }
 
@@ -174,4 +178,27 @@ fn of_executor(settings: &ToolSettings) -> (String, Map<String, Value>) {
     let placed = settings.http.iter().flat_map(|http| http.arguments.iter().flatten());
     let properties = placed.map(|(name, _)| (name.clone(), json!({}))).chain(properties).collect();
     (kind, object_schema(properties, required.iter().map(String::as_str)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_executor_fills_in_what_the_policy_file_leaves_open() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let policy =
+            "form: short\ntools: [bare, {name: typed, inputs: {on: {type: array, items: {type: string, enum: [no]}}}}]";
+        std::fs::write(&file, policy).unwrap();
+        let http =
+            "http = {url = 'https://a.test/{id}?k={secret:k}', arguments = {id = {in = 'path'}, q = {in = 'query'}}}";
+        let (declarations, settings) = (read(file.path()).unwrap(), toml::from_str(http).unwrap());
+        let schema = |name| declarations.listed(name, name, &settings)["inputSchema"].take();
+        let properties = json!({"id": {"type": "string"}, "q": {}});
+        assert_eq!(schema("bare"), json!({"type": "object", "properties": properties, "required": ["id"]}));
+        let items = json!({"type": "string", "enum": ["no"]});
+        assert_eq!(schema("typed")["properties"], json!({"on": {"type": "array", "items": items}}));
+        std::fs::write(&file, "tools: [{description: nameless}]").unwrap();
+        assert!(read(file.path()).is_err_and(|error| error.0.contains("missing field `name`")));
+    }
 }

@@ -1,5 +1,7 @@
 //! The gateway's own tools as MCP tools.
 
+use std::collections::BTreeMap;
+
 use assent_mcp::{Call, Id, ToolDeclaration, take_answer};
 use assent_sdk::ClientError;
 use assent_sdk::guard::{CallRequest, Rejection};
@@ -12,15 +14,18 @@ use crate::call::detached;
 use crate::enforce::Basis;
 use crate::traced;
 
+/// Tools whose checks share one deadline of the ledger's client. An imported API can have 2,000.
+const TOOLS_PER_DEADLINE: usize = 200;
+
 /// The declarations of the tools that the caller may use.
 pub async fn listed(request: &Request) -> Result<Vec<String>, ClientError> {
     let (config, endpoint) = (&request.gateway.config, &request.gateway.endpoint);
-    if config.tools.is_empty() {
-        return Ok(Vec::new());
-    }
     // Their calls carry no digest of a declaration, so the check has none either.
-    let tools = config.tools.keys().map(|name| (name.clone(), ToolDeclaration::by_name(name))).collect();
-    let (hidden, declarations) = (request.mediator.hidden(&tools).await?, endpoint.policy_file.declarations());
+    let tools: Vec<_> = config.tools.keys().map(|name| (name.clone(), ToolDeclaration::by_name(name))).collect();
+    let (mut hidden, declarations) = (BTreeMap::new(), endpoint.policy_file.declarations());
+    for tools in tools.chunks(TOOLS_PER_DEADLINE) {
+        hidden.extend(request.mediator.hidden(&tools.iter().cloned().collect()).await?);
+    }
     let shown = endpoint.names.own().iter().filter(|(_, name)| !hidden.contains_key(*name));
     let listed = shown.filter_map(|(offered, name)| Some(declarations.listed(offered, name, config.tools.get(name)?)));
     Ok(listed.map(|tool| tool.to_string()).collect())

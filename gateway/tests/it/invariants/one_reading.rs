@@ -45,7 +45,7 @@ async fn ambiguous_arguments_run_on_no_route() {
             assert_eq!((reply.is_done, redeemed), (may_run, usize::from(may_run)), "{route:?} {more}: {reply:?}");
         }
     }
-    assert_eq!(rig.upstream_saw("mcp tools/call"), 4);
+    assert_eq!(rig.upstream_saw("mcp tools/call"), 6);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -48,12 +48,14 @@ mcp.expired = { url = "http://UPSTREAM/say?status=404", environment = "prod" }"#
             let response = text(post(port, "t", "s", call("pinned", "plain", "ok"))).await;
             assert!(response.contains(expected), "{listed}: {response}");
         }
+        let (_, response) = rig.post("/mcp", call("t__pinned", "plain", "ok")).await;
+        assert!(response.contains(expected), "/mcp, {listed}: {response}");
     }
     // A server's fault is no denial.
     let response = text(post(replicas[0], "locked", "s", call("pinned", "plain", "ok"))).await;
     assert!(response.contains("pin could not be checked") && response.contains("401"), "{response}");
     assert_eq!(post(replicas[0], "expired", "s", call("pinned", "plain", "ok")).send().await.unwrap().status(), 404);
-    assert_eq!((rig.entries("dare.policy.decision").await.len(), rig.upstream_saw("mcp tools/call")), (8, 4));
+    assert_eq!((rig.entries("dare.policy.decision").await.len(), rig.upstream_saw("mcp tools/call")), (12, 6));
     let is_warning = |line: &str| line.contains("WARN") && line.contains("locked") && line.contains("status=401");
     assert!(rig.read("gateway.log").lines().any(is_warning));
     assert!(rig.payloads(&rig.last("assent.run.step").await).await.contains("pin could not be checked"));
@@ -94,12 +96,16 @@ async fn a_notification_is_redacted_for_the_calls_at_other_replicas() {
     let (rig, [one, other]) = start(Options { rules: REDACTIONS, policy: REGO, config, ..Options::default() }).await;
     rig.store("words", "first second third").await;
     let assert_shown = async |expected: &str| {
-        let mut stream = http().get(format!("http://127.0.0.1:{other}/mcp/loud")).send().await.unwrap();
-        let mut listened = String::new();
-        while !listened.contains("data") {
-            listened += core::str::from_utf8(&stream.chunk().await.unwrap().unwrap()).unwrap();
-        }
-        for shown in [listened, text(post(other, "t", "s", call("say", "words", "notify"))).await] {
+        let listen = async |path: &str| {
+            let mut stream = http().get(format!("http://127.0.0.1:{other}{path}")).send().await.unwrap();
+            let mut listened = String::new();
+            while !listened.contains("notifications/message") {
+                listened += core::str::from_utf8(&stream.chunk().await.unwrap().unwrap()).unwrap();
+            }
+            listened
+        };
+        let notified = text(post(other, "t", "s", call("say", "words", "notify")));
+        for shown in [listen("/mcp/loud").await, listen("/mcp").await, notified.await] {
             assert!(shown.contains(expected), "{expected}: {shown}");
         }
     };
@@ -135,4 +141,18 @@ async fn a_clients_name_and_cancellation_reach_the_other_replica() {
     let opened = post(one, "stateless", "", hello).send().await.unwrap();
     text(post(other, "stateless", opened.headers()["mcp-session-id"].to_str().unwrap(), say(1, "{}"))).await;
     assert_eq!(rig.last("dare.policy.decision").await["body"]["agent"], json!({"name": "script"}));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn at_the_combined_endpoint_too_a_cancellation_reaches_the_other_replica() {
+    let (rig, [one, other]) = start(Options::default()).await;
+    let post = |port: u16, body: String| http().post(format!("http://127.0.0.1:{port}/mcp")).body(body);
+    let opened = post(one, request(1, "initialize", r#"{"clientInfo":{"name":"editor"}}"#)).send().await.unwrap();
+    let session = &opened.headers()["mcp-session-id"];
+    let running = post(other, call("t__say", "plain", "hang-stream")).header("mcp-session-id", session);
+    let running = running.send().await.unwrap();
+    assert_eq!(rig.last("dare.policy.decision").await["body"]["agent"], json!({"name": "editor"}));
+    let cancel = r#"{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":1}}"#;
+    assert_eq!(post(one, cancel.to_owned()).header("mcp-session-id", session).send().await.unwrap().status(), 202);
+    assert!(running.text().await.unwrap().contains("the client cancelled it"));
 }

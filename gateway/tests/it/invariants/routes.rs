@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use super::clients::envoy::attribute_context::HttpRequest;
-use super::clients::{Relay, request, say};
+use super::clients::{Relay, http, request, say};
 use super::mcp_bridge::Session;
 use super::rig::Rig;
 
@@ -98,8 +98,13 @@ impl Rig {
                 let opened = self.request("/mcp", request(1, "initialize", "{}")).send().await.unwrap();
                 let name = if let Route::McpOwn(tool) = route { tool } else { "t__say" };
                 let call = request(2, "tools/call", &format!(r#"{{"name":"{name}","arguments":{arguments}}}"#));
-                let call = self.request("/mcp", call).header("mcp-session-id", &opened.headers()["mcp-session-id"]);
-                mcp(call.send().await.unwrap().text().await.unwrap())
+                let session = &opened.headers()["mcp-session-id"];
+                let response = self.request("/mcp", call).header("mcp-session-id", session).send().await.unwrap();
+                let text = response.text().await.unwrap();
+                // Each session has a process of every stdio server, and those are limited.
+                let end = http().delete(format!("http://127.0.0.1:{}/mcp", self.port));
+                end.header("mcp-session-id", session).send().await.unwrap();
+                mcp(text)
             }
             Route::McpStateless => {
                 let params = format!(r#"{{"name":"t__say","arguments":{arguments},"_meta":{STATELESS_META}}}"#);
