@@ -143,7 +143,7 @@ impl Secrets {
         self.1.write().unwrap_or_else(PoisonError::into_inner).add(token, &spellings);
     }
 
-    /// Adds every JWT that was issued to an OAuth client, including those that another replica has obtained.
+    /// Adds every JWT that was issued to an OAuth client or for an audience, including those that another replica has obtained.
     pub fn remember_client(&self, id: &str) {
         self.1.write().unwrap_or_else(PoisonError::into_inner).clients.insert(id.to_owned());
     }

@@ -10,8 +10,8 @@ use crate::workloads::claims;
 
 /// `{"` in base64.
 const JWT_START: &str = "eyJ";
-/// The claims in which providers name the client of an access token.
-const CLIENT_CLAIMS: [&str; 4] = ["client_id", "azp", "appid", "cid"];
+/// The claims in which providers name the client or the audience of an access token.
+const CLIENT_CLAIMS: [&str; 5] = ["client_id", "azp", "appid", "cid", "aud"];
 /// The bytes by which a token is looked up. They are its last, because all JWTs of an issuer begin alike.
 pub const TAIL_BYTES: usize = 6;
 /// The latest tokens that are found even if the gateway has dropped them. At most twice as many are kept.
@@ -35,7 +35,7 @@ fn filter_bit(tail: Tail) -> (usize, u64) {
 /// The digests of tokens, in each of their encodings.
 #[derive(Default)]
 pub struct TokenIndex {
-    /// The gateway's client ids. Without one, there are no tokens.
+    /// The gateway's client ids, and the audiences that it requests. Without one, there are no tokens.
     pub clients: BTreeSet<String>,
     spellings: BTreeMap<Hash, Spelling>,
     tails: Tails,
@@ -75,7 +75,9 @@ impl TokenIndex {
     pub fn find_issued(&self, text: &str) -> Vec<Range<usize>> {
         let is_issued = |token: &str| {
             let claims = claims(token).unwrap_or_default();
-            CLIENT_CLAIMS.iter().filter_map(|name| claims.get(name)?.as_str()).any(|id| self.clients.contains(id))
+            let values = CLIENT_CLAIMS.iter().filter_map(|name| claims.get(name));
+            let values = values.flat_map(|value| value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice));
+            values.filter_map(|value| value.as_str()).any(|id| self.clients.contains(id))
         };
         // The end of the base64url text that starts at a position.
         let end_of = |start: usize| {

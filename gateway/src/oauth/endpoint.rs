@@ -81,7 +81,11 @@ impl TokenEndpoint {
         let ca = settings.ca.as_ref().map(|path| directory.join(path));
         let client = WebClient::new(networks, ca.as_deref(), REQUEST_TIMEOUT)?;
         client.check_address(&url)?;
-        secrets.remember_client(&settings.client_id);
+        [&settings.client_id]
+            .into_iter()
+            .chain(&settings.audience)
+            .chain(&settings.resource)
+            .for_each(|id| secrets.remember_client(id));
         Ok(TokenEndpoint {
             url,
             client_id: ClientId::new(settings.client_id.clone()),

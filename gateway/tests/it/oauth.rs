@@ -63,7 +63,9 @@ impl ProviderState {
                 .into_response(),
             // These fail after the call has run.
             (true, "/401") => (StatusCode::UNAUTHORIZED, [("www-authenticate", "Bearer")]).into_response(),
-            (true, "/jwt") => format!("got eyJ.{}.c2ln", BASE64.encode(r#"{"azp":"the gateway"}"#)).into_response(),
+            (true, "/jwt") => {
+                format!("got eyJ.{}.c2ln", BASE64.encode(r#"{"aud":["https://tool.example/?a&b"]}"#)).into_response()
+            }
             (true, "/500") => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
             (true, _) => {
                 let content = json!([{"type": "text", "text": format!("got {token}")}]);

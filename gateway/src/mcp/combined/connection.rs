@@ -32,7 +32,7 @@ use crate::request::BadRequest;
 /// How long a server may take for `ping` or `server/discover`. Some ignore a method that they do not know.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(4);
 /// The error when a stdio or HTTP+SSE server's session is gone.
-pub const SESSION_LOST: &str = "a server's session has ended or is on another replica; start a new session. Several replicas need session affinity";
+pub const SESSION_LOST: &str = "a server's session has ended, never started or is on another replica; start a new session. Several replicas need session affinity";
 
 /// A server, ready for messages.
 pub struct Connection {
@@ -125,16 +125,24 @@ impl Connection {
     /// A connection in the server's part of the client's session, or else a new one. It is checked before any call is decided, because a call
     /// that fails on a lost session would consume its approval.
     pub async fn open(request: &Arc<Request>, server: Arc<Server>, is_for_all: bool) -> Result<Connection, String> {
+        // A call must not continue in a new process, which lacks the state that earlier calls have left.
+        let needs_session = server.upstream.is_bridged() && request.session.name.is_some() && !is_for_all;
         if let Some(link) = request.session.links.get(&server.name) {
             let connection = Connection::over(request, server.clone(), link.clone(), is_for_all)?;
-            let Some(status) = connection.refusal().await? else { return Ok(connection) };
-            // A call must not continue in a new process, which lacks the state that earlier calls have left. A bridge returns 400 to another end user.
-            if server.upstream.is_bridged() && status == StatusCode::NOT_FOUND && !is_for_all {
-                return Err(SESSION_LOST.to_owned());
+            match connection.refusal().await? {
+                None => return Ok(connection),
+                Some(StatusCode::NOT_FOUND) if needs_session => return Err(SESSION_LOST.to_owned()),
+                Some(_) if needs_session => return Err(format!("a session of {} serves one end user", server.name)),
+                Some(_) => {
+                    tracing::info!(server = server.name, "the server has lost a session; /mcp uses a temporary one")
+                }
             }
-            tracing::info!(server = server.name, "the server has lost a session; /mcp uses a temporary one");
         }
         let (connection, _) = Connection::greet(request, server, is_for_all, false).await?;
+        if needs_session {
+            // It was down at `initialize`, so only a new session includes it.
+            return Err(SESSION_LOST.to_owned());
+        }
         if !connection.link.is_stateless() {
             let initialized = json!({"jsonrpc": "2.0", "method": "notifications/initialized"});
             connection.send(Some(&initialized.to_string())).await;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use assent_mcp::{ClientMessage, Id};
+use assent_mcp::{ClientMessage, Id, protocol_error};
 use assent_sdk::Client;
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::Response;
@@ -13,8 +13,10 @@ use super::connection::Connection;
 use super::raw;
 use super::request::{Request, SERVER_TIMEOUT};
 use super::session::{Link, Session, VERSIONS, own_info, packed};
+use crate::answer::json_response;
 use crate::mcp::headers::SESSION;
 use crate::mcp::server::Server;
+use crate::mcp::upstream::INVALID_REQUEST;
 use crate::request::BadRequest;
 
 /// The server's name in the signature of a session id.
@@ -49,6 +51,11 @@ async fn greet_all(request: &Arc<Request>) -> (Vec<Connection>, serde_json::Map<
 
 /// Responds to `server/discover`.
 pub async fn discover(request: &Arc<Request>, id: &Id) -> Response {
+    // A client falls back to `initialize` after this error. Otherwise each of its calls would start a process.
+    if request.gateway.servers.values().any(|server| server.upstream.is_bridged()) {
+        let cause = "a server needs a session: send `initialize`, with protocol version 2025-11-25 or older";
+        return json_response(StatusCode::BAD_REQUEST, protocol_error(Some(id), INVALID_REQUEST, cause));
+    }
     let (_, mut result) = greet_all(request).await;
     result.insert("supportedVersions".to_owned(), json!(VERSIONS));
     request.respond(id, "server/discover", &Value::from(result).to_string())
@@ -61,10 +68,12 @@ pub fn session_name() -> Result<String, BadRequest> {
 
 /// Opens a session with each server, and responds with the id that contains them all.
 pub async fn initialize(request: &Arc<Request>, id: &Id, message: &ClientMessage) -> Result<Response, BadRequest> {
-    let ((connections, mut result), policies) =
+    let ((mut connections, mut result), policies) =
         tokio::join!(greet_all(request), timeout(SERVER_TIMEOUT, request.policies()));
     let (name, policies) = (request.session.name.clone(), policies.ok().and_then(Result::ok));
     let mut session = Session { name, policies, ..Session::of(&request.session.version, Some(message)) };
+    // If the id is full, the others can do without a session.
+    connections.sort_by_key(|connection| !connection.server.upstream.is_bridged());
     for connection in &connections {
         let server = &connection.server.name;
         session.links.insert(server.clone(), connection.link.clone());

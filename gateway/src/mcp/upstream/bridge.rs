@@ -34,7 +34,7 @@ const START_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a request may be silent before its response becomes a stream, on which the client gets keep-alives.
 const STREAM_AFTER: Duration = Duration::from_secs(25);
 /// The JSON-RPC error of a refusal. A client of 2026-07-28 falls back to `initialize` after it.
-const INVALID_REQUEST: i32 = -32600;
+pub const INVALID_REQUEST: i32 = -32600;
 
 /// The server behind a bridge.
 pub enum Target {

@@ -21,6 +21,7 @@ use crate::error::{Failure, GatewayError};
 use crate::oauth::caller_token::CallerToken;
 use crate::secrets::Secrets;
 use crate::setup::Setup;
+pub use bridge::INVALID_REQUEST;
 use bridge::{Bridge, Target};
 use process::Launcher;
 use remote::Remote;

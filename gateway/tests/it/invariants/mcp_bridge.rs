@@ -332,18 +332,23 @@ async fn bridged_servers_keep_their_sessions_at_the_combined_endpoint() {
     let own = pid(session.request(Method::POST), json!({})).await;
     assert_eq!(pid(session.request(Method::POST), json!({})).await, own);
 
-    // Another end user and a client without a session each get a process for one call.
-    let other = pid(session.request(Method::POST).header("assent-end-user", "bob"), json!({})).await;
-    let stateless = http().post(&session.url).header("mcp-protocol-version", "2026-07-28");
-    let stateless = stateless.header("mcp-method", "tools/call").header("mcp-name", "program__say");
+    let other = session.request(Method::POST).header("assent-end-user", "bob").body(of("program", say(3, "{}")));
+    assert!(other.send().await.unwrap().text().await.unwrap().contains("serves one end user"));
+
+    // A client without a session is told to open one. If it calls anyway, it gets a process for one call.
+    let stateless = |method: &str| {
+        http().post(&session.url).header("mcp-protocol-version", "2026-07-28").header("mcp-method", method)
+    };
     let meta = json!({
         "io.modelcontextprotocol/protocolVersion": "2026-07-28",
         "io.modelcontextprotocol/clientCapabilities": {},
     });
-    for temporary in [other, pid(stateless, meta).await] {
-        assert_ne!(temporary, own);
-        eventually("a temporary process ends", async || !runs(temporary, &["session"])).await;
-    }
+    let discover =
+        stateless("server/discover").body(request(4, "server/discover", &json!({"_meta": meta}).to_string()));
+    assert!(discover.send().await.unwrap().text().await.unwrap().contains("send `initialize`"));
+    let temporary = pid(stateless("tools/call").header("mcp-name", "program__say"), meta).await;
+    assert_ne!(temporary, own);
+    eventually("a temporary process ends", async || !runs(temporary, &["session"])).await;
     assert!(runs(own, &["session"]));
     assert!(session.request(Method::DELETE).send().await.unwrap().status().is_success());
     eventually("the session's process ends", async || !runs(own, &["session"])).await;
