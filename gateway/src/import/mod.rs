@@ -92,6 +92,9 @@ impl Import {
             return Err(format!("{} exists, and is never overwritten; choose another --out", file.display()));
         }
         let unreadable = |error: String| format!("cannot import {}: {error}", self.file.display());
+        if self.file.to_string_lossy().contains("://") {
+            return Err(unreadable("download the description first, and name its file".to_owned()));
+        }
         let description = Description::read(&self.file).map_err(unreadable)?;
         let operations = operations(&description, report).map_err(unreadable)?;
         if let Some(only) = self.only.iter().find(|only| !operations.iter().any(|one| is_selected(one, only))) {
@@ -115,6 +118,11 @@ impl Import {
         files::create(&tools_file, settings.as_bytes(), files::ORDINARY).map_err(failed)?;
         let written = files::create(&policy_file, policy.as_bytes(), files::ORDINARY);
         written.inspect_err(|_| drop(std::fs::remove_file(&tools_file))).map_err(failed)?;
+        if !self.target.has_credentials() && named.iter().any(|(_, one)| one.needs_credentials(&description)) {
+            report.push(
+                "The API expects credentials, but the tools send none; see --secret-header and --oauth.".to_owned(),
+            );
+        }
         let (count, reads) = (tools.len(), tools.iter().filter(|tool| tool.only_reads).count());
         let (total, writes) = (named.len(), count - reads);
         report.push(format!(
@@ -210,7 +218,7 @@ impl Import {
         report.extend(draft.omissions.iter().map(|omission| format!("{} lacks {omission}", label(operation))));
         let server = |value: &'a Value| list(value, "servers").first().map(|server| member(server, "url"));
         let (own, common) = (server(operation.value).or(server(operation.item)), server(&description.root));
-        if own.zip(common).is_some_and(|(own, common)| own != common) {
+        if own.is_some() && own != common {
             report.push(format!("{} has its own server in the description, but uses --base-url", label(operation)));
         }
         Ok(Tool {

@@ -58,6 +58,13 @@ impl<'a> Operation<'a> {
         matches!(self.method.as_str(), "GET" | "HEAD")
     }
 
+    /// Whether it has a security requirement or the header `authorization`.
+    pub fn needs_credentials(&self, description: &'a Description) -> bool {
+        let owner = if self.value.get("security").is_some() { self.value } else { &description.root };
+        let is_header = |(location, name): &Key<'_>| *location == "header" && header_key(name) == "authorization";
+        !list(owner, "security").is_empty() || self.parameters(description).is_ok_and(|all| all.keys().any(is_header))
+    }
+
     /// The tool's description.
     pub fn summary(&self) -> String {
         let [summary, more] = ["summary", "description"]

@@ -162,6 +162,7 @@ impl<'a> Reducer<'a> {
             Value::String(text) => text.len() <= NAME_BYTES_MAX && allows("string"),
             Value::Array(_) | Value::Object(_) => false,
         };
+        self.is_malformed |= values.iter().any(|value| value.is_number() && !allows("number") && !allows("integer"));
         if (1..MEMBERS_MAX).contains(&values.len()) && self.affords(values.len(), 1, depth) && values.iter().all(fits) {
             let null = Some(Value::Null).filter(|null| parts.get("nullable") == true && !values.contains(null));
             out.insert("enum".into(), values.iter().cloned().chain(null).collect());
@@ -261,11 +262,16 @@ fn bounds(parts: &Parts<'_>, out: &mut Map<String, Value>) {
     }
 }
 
-/// Adds what only a model reads. The kernel's patterns have another syntax and a small budget, so a pattern becomes part of the description.
+/// Adds what only a model reads. The kernel's patterns have another syntax and a small budget, so a pattern becomes part of the description, as
+/// does a default.
 fn annotate(parts: &Parts<'_>, hint: &Value, hint_chars: usize, out: &mut Map<String, Value>) {
     let short = |keyword| parts.get(keyword).as_str().filter(|text| text.len() <= NAME_BYTES_MAX);
     let text = excerpt(hint.as_str().unwrap_or_default(), hint_chars);
     let hint = short("pattern").map(|pattern| format!("{text} Pattern: {pattern}")).unwrap_or(text);
+    let default =
+        Some(parts.get("default")).filter(|value| value.is_number() || value.is_boolean()).map(Value::to_string);
+    let default = default.or_else(|| short("default").map(|text| excerpt(text, NAME_BYTES_MAX)));
+    let hint = default.map(|default| format!("{hint} Default: {default}")).unwrap_or(hint);
     out.extend((!hint.is_empty()).then(|| ("description".into(), hint.trim_start().into())));
     out.extend(short("format").map(|format| ("format".into(), format.into())));
 }

@@ -45,6 +45,11 @@ impl Target {
         if !flags.all(|flag| flag.split_once('=').is_some_and(|(name, value)| !name.is_empty() && !value.is_empty())) {
             return Err("--header takes NAME=VALUE, and --secret-header and --secret-query take NAME=FILE".to_owned());
         }
+        if pairs(&self.secret_header)
+            .any(|(_, file)| ["Bearer ", "Basic "].iter().any(|scheme| file.starts_with(scheme)))
+        {
+            return Err("--secret-header takes NAME=FILE: put the header's value in a file".to_owned());
+        }
         let mut seen: BTreeSet<String> = self.oauth.iter().map(|_| "authorization".to_owned()).collect();
         for (name, value) in pairs(&self.header).chain(pairs(&self.secret_header)) {
             if name.parse::<HeaderName>().is_err() || HeaderValue::from_str(value).is_err() {
@@ -59,6 +64,11 @@ impl Target {
             Some(name) => Err(format!("{name} is a credential: put its value in a file, and use --secret-header")),
             None => Ok(()),
         }
+    }
+
+    /// Whether the tools send a credential.
+    pub const fn has_credentials(&self) -> bool {
+        self.oauth.is_some() || !self.secret_header.is_empty() || !self.secret_query.is_empty()
     }
 
     /// Whether a flag sets a parameter of the description.

@@ -125,10 +125,21 @@ fn whatever_is_left_out_is_listed_with_its_reason() {
         (["--only", "/order"], "no operation has"),
         (["--header", "Authorization=Bearer hidden"], "use --secret-header"),
         (["--secret-header", "Bearer hidden"], "NAME=FILE"),
+        (["--secret-header", "authorization=Bearer hidden"], "NAME=FILE"),
     ] {
         let error = import_text("shop.yaml", SHOP, &[URL, flags].concat()).unwrap_err();
         assert!(error.contains(cause) && !error.contains("hidden"), "{error}");
     }
+}
+
+#[test]
+fn missing_credentials_and_another_server_are_reported_and_a_default_is_described() {
+    let limit = json!({"in": "query", "name": "limit", "schema": {"type": "integer", "default": 20}});
+    let get = json!({"servers": [{"url": "https://b.example"}], "security": [{"key": []}], "parameters": [limit]});
+    let description = json!({"openapi": "3.1.0", "paths": {"/a": {"get": get}}}).to_string();
+    let [report, _, policy] = import_text("a.json", description, &URL).unwrap();
+    assert!(report.contains("the tools send none") && report.contains("has its own server"), "{report}");
+    assert!(policy.contains("Default: 20"), "{policy}");
 }
 
 #[test]
