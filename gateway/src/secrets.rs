@@ -171,7 +171,7 @@ impl Secrets {
         let Some(matcher) = matcher else { return REPLACEMENT.to_owned().into() };
         let tokens = self.1.read().unwrap_or_else(PoisonError::into_inner);
         let mut text = Cow::Borrowed(text);
-        if !tokens.clients.is_empty() {
+        if !tokens.is_empty() {
             text = without(without(text, |plain| tokens.find(plain)), |plain| tokens.find_issued(plain));
         }
         drop(tokens);

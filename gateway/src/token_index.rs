@@ -35,7 +35,7 @@ fn filter_bit(tail: Tail) -> (usize, u64) {
 /// The digests of tokens, in each of their encodings.
 #[derive(Default)]
 pub struct TokenIndex {
-    /// The gateway's client ids, and the audiences that it requests. Without one, there are no tokens.
+    /// The gateway's client ids, and the audiences that it requests.
     pub clients: BTreeSet<String>,
     spellings: BTreeMap<Hash, Spelling>,
     tails: Tails,
@@ -71,6 +71,11 @@ struct Spelling {
 }
 
 impl TokenIndex {
+    /// Whether there is no token to find.
+    pub fn is_empty(&self) -> bool {
+        self.spellings.is_empty() && self.clients.is_empty()
+    }
+
     /// The places of JWTs that were issued to one of the clients, whether or not this process has obtained them.
     pub fn find_issued(&self, text: &str) -> Vec<Range<usize>> {
         let is_issued = |token: &str| {

@@ -103,8 +103,12 @@ impl<'a> Operation<'a> {
             }
         }
         draft.add_path(description, self.path, &parameters)?;
-        for (position, literal) in all.iter().filter_map(|other| self.shadowed_by(other)) {
-            let argument = draft.path.split('/').nth(position).map(|segment| segment.trim_matches(['{', '}']));
+        for (other, values) in all.iter().filter_map(|other| Some((other, self.shadowed_by(other)?))) {
+            let [(position, literal)] = values[..] else {
+                draft.omissions.push(format!("a check that its arguments do not select {}", other.path));
+                continue;
+            };
+            let argument = draft.path.split('/').nth(position).and_then(placeholder).map(|(_, name, _)| name);
             if let Some(input) = argument.and_then(|argument| draft.inputs.get_mut(argument)) {
                 input.excluded.insert(literal);
             }
@@ -129,22 +133,25 @@ impl<'a> Operation<'a> {
         Ok(draft)
     }
 
-    /// The position and text of the only segment in which `other` differs, if this path has a placeholder there: `/users/me` for `/users/{id}`.
-    fn shadowed_by(&self, other: &Operation<'a>) -> Option<(usize, &'a str)> {
+    /// The values, each with its segment's position, that turn this path into that of `other`: `me` for `/users/{id}` and `/users/me`.
+    fn shadowed_by(&self, other: &Operation<'a>) -> Option<Vec<(usize, &'a str)>> {
         if self.method != other.method || self.path.len().max(other.path.len()) > PATH_BYTES_MAX {
             return None;
         }
-        let (mut theirs, mut found) = (other.path.split('/'), None);
+        let (mut theirs, mut found) = (other.path.split('/'), Vec::new());
         for (position, own) in self.path.split('/').enumerate() {
             let their = theirs.next()?;
-            match (own.starts_with('{') && own.ends_with('}'), their.contains('{')) {
-                (true, true) => {}
-                (true, false) if found.is_none() => found = Some((position, their)),
+            match (placeholder(own), placeholder(their)) {
+                (Some((before, _, after)), Some(their)) if (before, after) == (their.0, their.2) => {}
+                (Some((before, _, after)), None) if !their.contains('{') => {
+                    let value = their.strip_prefix(before)?.strip_suffix(after).filter(|value| !value.is_empty())?;
+                    found.push((position, value));
+                }
                 _ if own == their => {}
                 _ => return None,
             }
         }
-        found.filter(|(_, literal)| theirs.next().is_none() && !literal.is_empty())
+        (theirs.next().is_none() && !found.is_empty()).then_some(found)
     }
 
     /// The parameters of the path item, replaced by those of the operation.
@@ -166,6 +173,13 @@ impl<'a> Operation<'a> {
         }
         Ok(parameters)
     }
+}
+
+/// The text before, in and after the only placeholder of a path's segment.
+fn placeholder(segment: &str) -> Option<(&str, &str, &str)> {
+    let (before, rest) = segment.split_once('{')?;
+    let (name, after) = rest.split_once('}')?;
+    (!after.contains('{')).then_some((before, name, after))
 }
 
 /// The parameters that security schemes use.
@@ -351,7 +365,12 @@ impl<'a> Draft<'a> {
             let mut schema =
                 reducer.argument(input.schema, input.hint, depth, is_form && input.settings.place == Place::Body)?;
             if !input.excluded.is_empty() {
-                let excluded: Vec<_> = input.excluded.iter().take(MEMBERS_MAX).collect();
+                // A number, a boolean or a list of one item is written as the same text.
+                let scalar =
+                    |text: &str| text.parse::<i32>().map(Value::from).or(text.parse::<bool>().map(Value::from)).ok();
+                let forms = input.excluded.iter().flat_map(|text| scalar(text).into_iter().chain([json!(text)]));
+                let excluded: Vec<_> = forms.take(MEMBERS_MAX).collect();
+                schema.entry("type").or_insert_with(|| json!(["string", "number", "boolean"]));
                 schema.insert("not".into(), json!({"enum": excluded}));
             }
             properties.insert(name.clone(), schema.into());

@@ -143,6 +143,19 @@ fn missing_credentials_and_another_server_are_reported_and_a_default_is_describe
 }
 
 #[test]
+fn a_path_argument_that_could_select_another_operation_is_excluded_or_reported() {
+    let get = |names: &[&str]| {
+        let parameters: Vec<_> = names.iter().map(|name| json!({"in": "path", "name": name, "schema": {}})).collect();
+        json!({"get": {"parameters": parameters}})
+    };
+    let paths = json!({"/f/{n}.json": get(&["n"]), "/f/7.json": get(&[]), "/{a}/{b}": get(&["a", "b"])});
+    let description = json!({"openapi": "3.1.0", "paths": paths}).to_string();
+    let [report, _, policy] = import_text("a.json", description, &URL).unwrap();
+    assert!(policy.contains(r#"{"enum":[7,"7"]}"#), "{policy}");
+    assert!(report.contains("GET /{a}/{b} lacks a check that its arguments do not select /f/7.json"), "{report}");
+}
+
+#[test]
 fn credentials_come_from_flags() {
     let flags = [URL[0], URL[1], "--oauth", "shop", "--secret-query", "sort=sort.key", "--header", "X-Team=a=b"];
     let [_, tools, policy] = import_text("shop.yaml", SHOP, &flags).unwrap();

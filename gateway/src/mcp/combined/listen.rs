@@ -131,7 +131,7 @@ impl Source {
                     }
                     // Its session has ended, or a newer stream of the client has replaced this one.
                     if server.upstream.is_bridged() {
-                        return;
+                        return self.announce(&CHANGES).await;
                     }
                     if since.elapsed() > PAUSES.1 {
                         backoff.reset();
