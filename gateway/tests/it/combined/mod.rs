@@ -260,7 +260,7 @@ async fn changes_are_announced_and_a_server_that_is_down_stops_no_other() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_call_never_moves_to_another_process_and_a_subscription_starts_none() {
-    let (command, path) = (json!(["python3", upstream_script(), "session"]), json!(env!("PATH")));
+    let (command, path) = (json!(["python3", upstream_script(), "session"]), json!(std::env::var("PATH").unwrap()));
     let stdio = format!("{{ command = {command}, environment = {{ PATH = {path} }} }}");
     let site = Site::start(&format!("mcp.local = {{ environment = 'prod', sessions = 1, stdio = {stdio} }}")).await;
     std::fs::create_dir(site.directory.path().join("data")).unwrap();

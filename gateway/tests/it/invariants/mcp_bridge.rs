@@ -15,7 +15,10 @@ const SERVERS: [&str; 2] = ["program", "legacy"];
 /// The servers `program` and `legacy`, each with these further settings.
 pub fn servers(more: &str) -> String {
     let command = json!(["python3", upstream_script(), "session"]);
-    let stdio = format!("stdio = {{ command = {command}, environment = {{ PATH = {} }} }}", json!(env!("PATH")));
+    let stdio = format!(
+        "stdio = {{ command = {command}, environment = {{ PATH = {} }} }}",
+        json!(std::env::var("PATH").unwrap())
+    );
     format!(
         "\nmcp.program = {{ environment = 'prod', {stdio}{more} }}
         mcp.legacy = {{ environment = 'prod', url = 'http://UPSTREAM/sse', transport = 'sse'{more} }}\n"
