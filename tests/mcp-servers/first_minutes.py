@@ -32,7 +32,7 @@ class Laptop:
 
     def client(self, steps: list[Json]) -> subprocess.Popen[str]:
         server = {**self.configuration["mcpServers"]["files"], "env": self.env}
-        told = json.dumps({"server": server, "roots": [{"uri": self.notes.as_uri()}], "steps": steps})
+        told = json.dumps({"server": server, "roots": [{"uri": self.notes.as_uri()}], "steps": steps, "mode": "auto"})
         log = open(self.home / "client.log", "a")  # noqa: SIM115
         command = [sys.executable, str(HERE / "client.py")]
         pipes: Json = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": log}
@@ -64,6 +64,8 @@ class Laptop:
         before = len(self.calls())
         client = self.client([step, {"method": "wait", "params": {"method": "never", "times": 1}, "cancel": False}])
         while len(self.calls()) == before:
+            if client.poll() is not None:
+                raise SystemExit((self.home / "client.log").read_text())
             time.sleep(0.2)
         os.killpg(client.pid, signal.SIGKILL)
         client.wait()
