@@ -103,16 +103,24 @@ impl<'a> Operation<'a> {
             }
         }
         draft.add_path(description, self.path, &parameters)?;
+        let mut unchecked = None;
         for (other, values) in all.iter().filter_map(|other| Some((other, self.shadowed_by(other)?))) {
             let [(position, literal)] = values[..] else {
-                draft.omissions.push(format!("a check that its arguments do not select {}", other.path));
+                unchecked = Some(other.path);
                 continue;
             };
             let argument = draft.path.split('/').nth(position).and_then(placeholder).map(|(_, name, _)| name);
             if let Some(input) = argument.and_then(|argument| draft.inputs.get_mut(argument)) {
                 input.excluded.insert(literal);
+                // The schema excludes text and small integers, but other values can be written as the same text.
+                let types = Parts::of(description, &[input.schema])?.types();
+                let is_other_number = literal.parse::<f64>().is_ok() && literal.parse::<i32>().is_err();
+                if is_other_number || types.contains(&"array") || types.contains(&"object") {
+                    unchecked = Some(other.path);
+                }
             }
         }
+        draft.omissions.extend(unchecked.map(|path| format!("a check that its arguments do not select {path}")));
         for (&(location, name), &parameter) in parameters.iter().filter(|((location, _), _)| *location != "path") {
             // OpenAPI ignores these three.
             let is_ignored = ["accept", "content-type", "authorization"].contains(&header_key(name).as_str());
@@ -142,6 +150,7 @@ impl<'a> Operation<'a> {
         for (position, own) in self.path.split('/').enumerate() {
             let their = theirs.next()?;
             match (placeholder(own), placeholder(their)) {
+                (Some(("", _, "")), _) if their.contains('{') => {}
                 (Some((before, _, after)), Some(their)) if (before, after) == (their.0, their.2) => {}
                 (Some((before, _, after)), None) if !their.contains('{') => {
                     let value = their.strip_prefix(before)?.strip_suffix(after).filter(|value| !value.is_empty())?;

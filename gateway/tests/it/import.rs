@@ -148,10 +148,11 @@ fn a_path_argument_that_could_select_another_operation_is_excluded_or_reported()
         let parameters: Vec<_> = names.iter().map(|name| json!({"in": "path", "name": name, "schema": {}})).collect();
         json!({"get": {"parameters": parameters}})
     };
-    let paths = json!({"/f/{n}.json": get(&["n"]), "/f/7.json": get(&[]), "/{a}/{b}": get(&["a", "b"])});
+    let paths = json!({"/f/{n}.json": get(&["n"]), "/f/7.json": get(&[]), "/f/1.5.json": get(&[]), "/{a}/{b}": get(&["a", "b"])});
     let description = json!({"openapi": "3.1.0", "paths": paths}).to_string();
     let [report, _, policy] = import_text("a.json", description, &URL).unwrap();
-    assert!(policy.contains(r#"{"enum":[7,"7"]}"#), "{policy}");
+    assert!(policy.contains(r#"{"enum":["1.5",7,"7"]}"#), "{policy}");
+    assert!(report.contains("GET /f/{n}.json lacks a check that its arguments do not select /f/1.5.json"), "{report}");
     assert!(report.contains("GET /{a}/{b} lacks a check that its arguments do not select /f/7.json"), "{report}");
 }
 
