@@ -1,5 +1,5 @@
-//! Governs MCP servers that speak streamable HTTP. Client and server negotiate with each other; the gateway adds the server's credentials and moves the
-//! messages through a [`Mediator`](assent_mcp::Mediator), as `assent mcp` does. It keeps no session state that a restart would lose.
+//! Governs MCP servers. The gateway adds a server's credentials and moves the messages through a [`Mediator`](assent_mcp::Mediator), as `assent mcp`
+//! does. Only the sessions of stdio and HTTP+SSE servers are lost in a restart.
 
 mod cancellations;
 mod catalog;
