@@ -11,7 +11,7 @@ use crate::site::PublicUrl;
 
 /// Serves the web console of a ledger. On a laptop, `assent console` starts it for you.
 #[derive(Debug, Parser)]
-#[command(name = "assent-console", version, args_override_self = true)]
+#[command(name = "assent-console", version = assent_platform::version!(), args_override_self = true)]
 pub struct Config {
     /// The client.toml with the ledger's endpoints, certificates and root key; its token is not used
     #[arg(long, value_name = "FILE")]

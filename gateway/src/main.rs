@@ -60,7 +60,7 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 /// Holds the credentials of tools and runs only the calls that the ledger authorizes.
 #[derive(Debug, Parser)]
-#[command(name = "assent-gateway", version)]
+#[command(name = "assent-gateway", version = assent_platform::version!())]
 struct Arguments {
     #[command(subcommand)]
     command: Command,

@@ -26,7 +26,7 @@ const SHUTDOWN_MAX: Duration = Duration::from_secs(2);
 
 /// The node of Assent, a replicated, tamper-evident decision ledger.
 #[derive(Parser)]
-#[command(name = "assentd", version, args_conflicts_with_subcommands = true)]
+#[command(name = "assentd", version = assent_platform::version!(), args_conflicts_with_subcommands = true)]
 struct Cli {
     #[command(subcommand)]
     command: Option<Command>,

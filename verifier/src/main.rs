@@ -29,7 +29,7 @@ fn main() -> ExitCode {
         return replay(what_if, arguments.split_off(1));
     }
     if arguments.first().is_some_and(|first| first == "--version" || first == "-V") {
-        return print(concat!("assent-verify ", env!("CARGO_PKG_VERSION"), "\n"), 0);
+        return print(&format!("assent-verify {}\n", assent_platform::version!()), 0);
     }
     let may_be_secret = names_a_key_file(&arguments);
     match command::run(arguments) {

@@ -15,6 +15,7 @@ mod linux;
 pub mod metrics;
 mod portable;
 pub mod process_group;
+pub mod version;
 
 use std::ffi::OsStr;
 use std::fs::File;

@@ -35,7 +35,7 @@ use crate::terminal::output::{self, CliError};
 
 /// Authorize, record and audit the tool calls of AI agents
 #[derive(Debug, Parser)]
-#[command(name = "assent", version)]
+#[command(name = "assent", version = assent_platform::version!())]
 struct Cli {
     #[command(flatten)]
     global: context::Global,
