@@ -1,4 +1,4 @@
-//! Intervals and budgets of the backup. docs/operating/backups.md states them.
+//! Intervals and budgets of the backup.
 
 use std::time::Duration;
 
