@@ -217,6 +217,11 @@ impl Version {
         self.0 >= 13
     }
 
+    /// A call is denied if it has `ids` or `user_id` in place of the query parameter `ids[]` or `user.id` that the policy uses.
+    pub(crate) const fn denies_parameter_aliases(self) -> bool {
+        self.0 >= 13
+    }
+
     /// A restore repeats lost restrictions with an operator's rights.
     pub(crate) const fn lets_restores_operate(self) -> bool {
         self.0 >= 13

@@ -3,6 +3,8 @@
 //! Many servers match member names case-insensitively, so they read `Amount` where the policy has checked `amount`. Each tool, bundle and runtime
 //! layer keeps its names in a graph that mirrors the nesting of the arguments. A bundle's graph is shared by all its tools: an edge lists the scopes
 //! of the rules that use it, and these are only evaluated when two spellings conflict.
+//!
+//! Web frameworks also read `ids` as `ids[]` and `user_id` as `user.id`. Only a policy for query parameters has such names.
 
 mod fold;
 mod search;
@@ -20,9 +22,10 @@ use super::layers::RuntimeRules;
 use super::rules::Rule;
 use super::tool::Tool;
 use super::work::Work;
+use crate::rules::Version;
 use crate::value::{INPUT_DEPTH_MAX, Object};
 
-use fold::fold;
+use fold::{fold, variable};
 use search::Search;
 pub(crate) use search::SpellingError;
 
@@ -38,6 +41,8 @@ pub(super) struct Spellings {
     /// The edges from each place, sorted by step.
     places: Vec<Box<[Edge]>>,
     scopes: Vec<Scope>,
+    /// Whether some step is a [`Step::Parameter`].
+    has_parameters: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -55,6 +60,11 @@ enum Step {
     Alias(NodeIndex),
     AnyElement,
     AnyMember,
+    /// A second edge for a member whose name is not that of its [`variable`]. It leads nowhere.
+    Parameter {
+        variable: Box<str>,
+        name: Box<str>,
+    },
     /// A member, or the element whose index is `name`.
     Member {
         folded: Box<str>,
@@ -99,7 +109,11 @@ impl SpellingsBuilder {
 
     /// Adds a name, and returns the place of its value.
     pub(super) fn member(&mut self, from: NodeIndex, name: &str) -> NodeIndex {
-        self.step(from, Step::Member { folded: fold(name).into(), name: name.into() })
+        let folded = fold(name);
+        if let Some(variable) = variable(&folded) {
+            self.step(from, Step::Parameter { variable: variable.into(), name: name.into() });
+        }
+        self.step(from, Step::Member { folded: folded.into(), name: name.into() })
     }
 
     /// The place of all members' values.
@@ -138,6 +152,7 @@ impl SpellingsBuilder {
 
     pub(super) fn finish(self) -> Spellings {
         let mut places = vec![Vec::new(); self.places];
+        let has_parameters = self.edges.keys().any(|(_, step)| matches!(step, Step::Parameter { .. }));
         for ((from, step), (to, mut scopes)) in self.edges {
             scopes.sort_unstable();
             scopes.dedup();
@@ -146,7 +161,8 @@ impl SpellingsBuilder {
             }
         }
         let by_position: BTreeMap<usize, Scope> = self.scopes.into_iter().map(|(scope, at)| (at, scope)).collect();
-        Spellings { places: places.into_iter().map(Into::into).collect(), scopes: by_position.into_values().collect() }
+        let (places, scopes) = (places.into_iter().map(Into::into).collect(), by_position.into_values().collect());
+        Spellings { places, scopes, has_parameters }
     }
 }
 
@@ -193,11 +209,11 @@ impl CompiledBundle {
         &self,
         (tool, args): (&Tool, &Object),
         runtime: Option<&RuntimeRules>,
-        work: &Work,
+        (version, work): (Version, &Work),
     ) -> Result<(), SpellingError> {
         let none = Spellings::default();
         let runtime = runtime.map_or(&none, |runtime| &runtime.spellings);
-        Search::of_policy(&[&tool.spellings, &self.spellings, runtime], tool, work).run(args)
+        Search::of_policy(&[&tool.spellings, &self.spellings, runtime], tool, (version, work)).run(args)
     }
 
     /// The same for the names of this bundle as the operator's baseline. A tenant cannot hide an argument from the baseline by declaring another
@@ -205,11 +221,11 @@ impl CompiledBundle {
     pub(crate) fn check_baseline_spelling(
         &self,
         (tool, written): (&Tool, &Object),
-        work: &Work,
+        (version, work): (Version, &Work),
     ) -> Result<(), SpellingError> {
         let none = Spellings::default();
         let (tool, declared) = self.tool(tool.name()).map_or((tool, &none), |own| (own, &own.spellings));
-        Search::of_policy(&[declared, &self.spellings], tool, work).run(&self.compared(written))
+        Search::of_policy(&[declared, &self.spellings], tool, (version, work)).run(&self.compared(written))
     }
 
     /// [`CompiledBundle::meets`] for a call that also has no case variant of a name in the lease's constraints.
@@ -218,13 +234,15 @@ impl CompiledBundle {
         &self,
         constraints: &[u8],
         (tool, args): (&Tool, &'a Object),
-        memo: &Scratch<'a>,
+        (version, memo): (Version, &Scratch<'a>),
     ) -> bool {
         let work = memo.work;
         let Ok(constraints) = Constraints::read_json_as(constraints, self.meaning, work) else { return false };
         let mut builder = SpellingsBuilder::new();
         constraints.add_spellings(&mut builder);
         constraints.hold_within(args, memo)
-            && Search::of_lease(&[&builder.finish(), &tool.spellings, &self.spellings], tool, work).run(args).is_ok()
+            && Search::of_lease(&[&builder.finish(), &tool.spellings, &self.spellings], tool, (version, work))
+                .run(args)
+                .is_ok()
     }
 }

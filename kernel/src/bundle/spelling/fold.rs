@@ -33,6 +33,18 @@ pub(super) fn fold(name: &str) -> Cow<'_, str> {
     Cow::Owned(if name.is_ascii() { name.to_ascii_lowercase() } else { name.chars().map(fold_char).collect() })
 }
 
+/// The variable that web frameworks fill from a query parameter, if it has another name: `a_b` for `a.b`, `a b[]` and `a_b[0]`.
+pub(super) fn variable(name: &str) -> Option<String> {
+    let mut rest = name;
+    while let Some(list) =
+        rest.strip_suffix(']').and_then(|open| open.trim_end_matches(|c: char| c.is_ascii_digit()).strip_suffix('['))
+    {
+        rest = list;
+    }
+    let (first, steps) = rest.split_at(rest.find('[').unwrap_or(rest.len()));
+    (rest.len() < name.len() || first.contains([' ', '.'])).then(|| first.replace([' ', '.'], "_") + steps)
+}
+
 fn fold_char(c: char) -> char {
     if c.is_ascii() {
         return c.to_ascii_lowercase();

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use super::{Edge, NodeIndex, ROOT, Spellings, Step, fold};
+use super::{Edge, NodeIndex, ROOT, Spellings, Step, fold, variable};
 use crate::bundle::tool::Tool;
 use crate::bundle::work::Work;
 use crate::refusal::beginning;
+use crate::rules::Version;
 use crate::value::{Object, Value};
 
 /// Lookups for one value that are not counted: they take time in proportion to the arguments, as parsing does.
@@ -18,8 +19,8 @@ const SHOWN_BYTES_MAX: usize = 96;
 /// Why the spelling of a call's arguments is not accepted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum SpellingError {
-    /// An argument is a case variant. The message is recorded in the decision's payload, so other words need another kernel version.
-    Variant { path: String, expected: String },
+    /// An argument is a case variant, or another name of a query parameter. The message is recorded in the decision's payload, so other words need another kernel version.
+    Variant { path: String, expected: String, is_case: bool },
     /// The decision's work budget is exhausted.
     Budget,
 }
@@ -27,15 +28,16 @@ pub(crate) enum SpellingError {
 impl SpellingError {
     /// The message for the caller, which names the argument.
     pub(crate) fn message(&self) -> Option<String> {
-        let SpellingError::Variant { path, expected } = self else { return None };
+        let SpellingError::Variant { path, expected, is_case } = self else { return None };
+        let cause = if *is_case { "it differs only by letter case from" } else { "services may read it as" };
         let (path, expected) = (beginning(path, SHOWN_BYTES_MAX), beginning(expected, SHOWN_BYTES_MAX));
-        Some(format!("rename or remove `{path}`: it differs only by letter case from `{expected}`"))
+        Some(format!("rename or remove `{path}`: {cause} `{expected}`"))
     }
 
     fn below(self, step: &str) -> SpellingError {
         match self {
-            SpellingError::Variant { path, expected } => {
-                SpellingError::Variant { path: format!("{step}/{path}"), expected }
+            SpellingError::Variant { path, expected, is_case } => {
+                SpellingError::Variant { path: format!("{step}/{path}"), expected, is_case }
             }
             SpellingError::Budget => SpellingError::Budget,
         }
@@ -52,15 +54,22 @@ pub(super) struct Search<'a> {
     work: &'a Work,
     /// The first graph is a lease's, and the others were searched before. A call may meet many leases, so every lookup is counted.
     is_of_lease: bool,
+    /// Whether other names of query parameters are searched for too.
+    has_parameters: bool,
 }
 
 impl<'a> Search<'a> {
-    pub(super) const fn of_policy(graphs: &'a [&'a Spellings], tool: &'a Tool, work: &'a Work) -> Search<'a> {
-        Search { graphs, tool, work, is_of_lease: false }
+    pub(super) fn of_policy(
+        graphs: &'a [&'a Spellings],
+        tool: &'a Tool,
+        (version, work): (Version, &'a Work),
+    ) -> Search<'a> {
+        let has_parameters = version.denies_parameter_aliases() && graphs.iter().any(|graph| graph.has_parameters);
+        Search { graphs, tool, work, is_of_lease: false, has_parameters }
     }
 
-    pub(super) const fn of_lease(graphs: &'a [&'a Spellings], tool: &'a Tool, work: &'a Work) -> Search<'a> {
-        Search { graphs, tool, work, is_of_lease: true }
+    pub(super) fn of_lease(graphs: &'a [&'a Spellings], tool: &'a Tool, terms: (Version, &'a Work)) -> Search<'a> {
+        Search { is_of_lease: true, ..Search::of_policy(graphs, tool, terms) }
     }
 
     /// The error is the first variant in the order of names, depth first.
@@ -80,11 +89,51 @@ impl<'a> Search<'a> {
                 && self.first_used(alike().filter(|(_, spelling, _)| *spelling == name))?.is_none()
                 && let Some(expected) = self.first_used(alike())?
             {
-                return Err(SpellingError::Variant { path: name.to_owned(), expected: expected.to_owned() });
+                return Err(SpellingError::Variant {
+                    path: name.to_owned(),
+                    expected: expected.to_owned(),
+                    is_case: true,
+                });
+            }
+            if self.has_parameters
+                && let Some(expected) = self.replaced_parameter(cursors, &folded, members)?
+                && self.first_used(alike())?.is_none()
+            {
+                return Err(SpellingError::Variant {
+                    path: name.to_owned(),
+                    expected: expected.to_owned(),
+                    is_case: false,
+                });
             }
             self.descend(cursors, (name, &folded), &Step::AnyMember, value)?;
         }
         Ok(())
+    }
+
+    /// A parameter that the policy uses and `members` lacks, and whose variable a member with this name fills. If the call has both, the
+    /// gateway refuses to send it, and its dry runs add such names on purpose.
+    fn replaced_parameter(
+        &self,
+        cursors: &[Cursor],
+        folded: &str,
+        members: &Object,
+    ) -> Result<Option<&'a str>, SpellingError> {
+        let wanted = variable(folded).unwrap_or_else(|| folded.to_owned());
+        let first = Step::Parameter { variable: wanted.as_str().into(), name: "".into() };
+        let mut found = Vec::new();
+        for &(graph, place) in cursors {
+            let edges = self.edges((graph, place));
+            found.extend(edges.iter().skip(edges.partition_point(|edge| edge.step < first)).map_while(|edge| {
+                match &edge.step {
+                    Step::Parameter { variable, name } if **variable == *wanted => Some((graph, &**name, edge)),
+                    _ => None,
+                }
+            }));
+        }
+        self.pay(found.iter().map(|(_, name, _)| 1 + name.len() / BYTES_PER_UNIT).sum())?;
+        self.first_used(
+            found.into_iter().filter(|(_, name, _)| members.get(name).is_none_or(|value| *value == Value::Null)),
+        )
     }
 
     /// Searches the value of a member or element. `any` is the step that leads to all its siblings too.

@@ -11,7 +11,7 @@ use crate::decide::call::CallRequest;
 use crate::decide::context::Context;
 use crate::event::Effects;
 use crate::reason::ReasonCode;
-use crate::rules::{Rules, version_in_force};
+use crate::rules::{Rules, Version, version_in_force};
 use crate::state::{Record, StateKey, StateRead};
 use crate::value::Object;
 
@@ -21,6 +21,7 @@ pub(super) struct Layers {
     runtime: Option<Arc<RuntimeRules>>,
     /// Whether [`Rules::case_variants_are_denied`] applies.
     checks_spelling: bool,
+    version: Version,
 }
 
 /// The environment of a baseline that holds wherever none is active for the environment itself.
@@ -51,7 +52,7 @@ impl Layers {
             None => None,
         };
         let checks_spelling = Rules::of(version_in_force(ctx.state)).case_variants_are_denied;
-        Ok(Layers { baseline, runtime: None, checks_spelling })
+        Ok(Layers { baseline, runtime: None, checks_spelling, version: Version::in_force(ctx.state) })
     }
 
     /// The baseline.
@@ -79,7 +80,7 @@ impl Layers {
         work: &Work,
     ) -> Result<(), SpellingError> {
         if self.checks_spelling {
-            bundle.check_spelling((tool, args.compared()), self.runtime.as_deref(), work)?;
+            bundle.check_spelling((tool, args.compared()), self.runtime.as_deref(), (self.version, work))?;
         }
         self.check_baseline_spelling(tool, &args.written, work)
     }
@@ -92,7 +93,7 @@ impl Layers {
         work: &Work,
     ) -> Result<(), SpellingError> {
         let baseline = self.baseline().filter(|_| self.checks_spelling);
-        baseline.map_or(Ok(()), |baseline| baseline.check_baseline_spelling((tool, written), work))
+        baseline.map_or(Ok(()), |baseline| baseline.check_baseline_spelling((tool, written), (self.version, work)))
     }
 
     /// What the bundle says about a call together with its layers; the capability is the caller's to ask for.

@@ -180,9 +180,9 @@ impl LeaseCheck<'_> {
     fn meets<S: StateRead>(&self, ctx: &Context<'_, S>, constraints: &LeaseConstraints) -> bool {
         match constraints {
             LeaseConstraints::None => true,
-            LeaseConstraints::Json(json) if Rules::of(version_in_force(ctx.state)).case_variants_are_denied => {
-                self.bundle.meets_as_spelled(json, (self.call.tool, self.args), &self.memo)
-            }
+            LeaseConstraints::Json(json) if Rules::of(version_in_force(ctx.state)).case_variants_are_denied => self
+                .bundle
+                .meets_as_spelled(json, (self.call.tool, self.args), (Version::in_force(ctx.state), &self.memo)),
             LeaseConstraints::Json(json) => self.bundle.meets(json, self.call.args, self.memo.work),
             LeaseConstraints::Unknown => false,
         }
