@@ -130,6 +130,7 @@ rules:
         - certain: true
           writes: [.git, .gitconfig, .husky, .bashrc, .bash_profile, .profile, .zshrc, .zshenv, .zprofile, .mcp.json, .claude/hooks,
             .github/hooks, .vscode/tasks.json, "!$temporary"]
+        - {certain: true, writes: [node_modules, .venv, venv], unless: [{program: [venv, virtualenv, uv]}, {deletes: "*"}]} # Their scripts count as installed.
         - certain: true
           paths: [$protected, .claude/settings*.json]
           unless: {program: [cat, ls, stat, file, head, tail, wc, diff, grep, rg, jq, sed, nl, find, git]}
@@ -161,7 +162,9 @@ rules:
         - {program: git, subcommand: [checkout, switch, rm, worktree remove, checkout-index], flags: [-f, --force, --discard-changes]}
         - {program: git, subcommand: checkout, arguments: [--, ., ./, ":/"]}
         - {program: git, subcommand: checkout * *, certain: true, unless: {flags: [-b, -B]}}
-        # A single name may be a branch or a file.
+        - {program: git, subcommand: checkout, deletes: "*", certain: true}
+        - {program: git, subcommand: checkout, flags: [-p, --patch, --pathspec-from-file], certain: true}
+        # A single name may be a branch or a file, and not every caller reports its files.
         - {program: git, subcommand: [checkout *.*, checkout */, checkout *file, checkout src, checkout lib, checkout tests], certain: true,
             unless: [{flags: [-b, -B]}, {subcommand: [checkout v?.*, checkout v??.*, checkout ?.?.*, checkout release*]}]}
         - {program: git, subcommand: [switch, read-tree, submodule deinit], flags: [--force-create, --reset, -f], certain: true}
@@ -277,7 +280,7 @@ rules:
   - id: inline-code
     decision: escalate
     approval: {keyboard: true}
-    reason: rules cannot see what this code does
+    reason: rules cannot see what inline code does, or a script that has changed during this conversation
     match:
       part:
         - {inline_code: true}
@@ -294,7 +297,7 @@ rules:
         - {program: mix, flags: [-e, --eval], certain: true}
         - {program: [cc, gcc, g++, clang, clang++, rustc], arguments: "-", stdin: [pipe, text], certain: true, unless: {flags: [-E, -fsyntax-only]}}
         - {program: [sh, bash, zsh, dash, ksh, source, ., "*.sh"], runs: $temporary, certain: true}
-  # Running a script shows only its name, so its text is searched when it is written. An edit is a fragment, which cannot be parsed.
+  # A build or a later conversation may run a script unseen, so its text is searched when it is written. An edit is a fragment, which cannot be parsed.
   - id: risky-scripts
     decision: escalate
     approval: {keyboard: true}

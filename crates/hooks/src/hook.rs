@@ -11,8 +11,8 @@ use crate::agent::Event;
 use crate::open_calls::{OpenCalls, key};
 use crate::payload::Payload;
 use crate::reply::Reply;
+use crate::survey::Parser;
 use crate::tools::Tool;
-use crate::workspace::PathFinder;
 
 mod after;
 mod before;
@@ -25,7 +25,7 @@ pub struct Hook {
     guard: Guard,
     environment: String,
     pub(crate) data_directory: PathBuf,
-    named_paths: PathFinder,
+    parser: Parser,
     /// The configuration of its ledger; `None` for the local node.
     pub config: Option<PathBuf>,
     /// The token that replaces the configuration's.
@@ -46,13 +46,13 @@ struct Turn<'a> {
 
 impl Hook {
     /// A hook that decides in this environment, and keeps its open calls in Assent's data directory.
-    pub fn new(ledger: Arc<dyn Ledger>, environment: String, data_directory: PathBuf, named_paths: PathFinder) -> Hook {
+    pub fn new(ledger: Arc<dyn Ledger>, environment: String, data_directory: PathBuf, parser: Parser) -> Hook {
         let guard = Guard::new(ledger, String::new());
         Hook {
             guard,
             environment,
             data_directory,
-            named_paths,
+            parser,
             config: None,
             token_file: None,
             protected: Vec::new(),

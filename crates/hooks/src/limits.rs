@@ -8,6 +8,8 @@ pub const PAYLOAD_BYTES_MAX: u64 = 64 << 20;
 pub const CHANGE_BYTES_MAX: usize = 64 << 10;
 /// Longest input of an MCP tool or an unknown tool that the policy sees; a longer one is only a digest.
 pub const INPUT_BYTES_MAX: usize = 192 << 10;
+/// Most bytes of the changed scripts that the policy sees with one command line, as JSON. Others count as unknown code.
+pub const SCRIPTS_BYTES_MAX: usize = 64 << 10;
 /// Most paths of one call.
 pub const PATHS_MAX: usize = 2_000;
 /// Longest path, as on Linux.

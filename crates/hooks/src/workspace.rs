@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use crate::agent::Agent;
 use crate::limits::{LINKS_MAX, PATH_BYTES_MAX, PATHS_MAX};
@@ -12,10 +12,6 @@ use crate::payload::Payload;
 
 /// Links that lead to the hook's own process and streams, and not to the tool's. Only the root directory is the same.
 const OWN_LINKS: [&str; 6] = ["/proc/self", "/proc/thread-self", "/dev/fd", "/dev/stdin", "/dev/stdout", "/dev/stderr"];
-
-/// The parser's list of the absolute paths in a command line, given its working directory and the home directory. The command line passes it
-/// in, so that this crate does not link the kernel.
-pub type PathFinder = fn(&str, &str, &str) -> Vec<String>;
 
 /// The directories of a call, without links.
 pub struct Workspace {
@@ -74,47 +70,18 @@ impl Workspace {
         Ok(paths)
     }
 
-    /// The paths of a command line that pass a link, with their targets.
-    pub fn links(&self, command: &str, named_paths: PathFinder) -> Result<Map<String, Value>, String> {
-        let mut links = Map::new();
-        // A longer word is not a path that the system accepts.
-        for path in named_paths(command, &text(&self.cwd), &text(&self.home)) {
-            if path.len() <= PATH_BYTES_MAX && !path.contains('\0') {
-                let real = target(Path::new(&path))?;
-                if real != normalized(Path::new(&path)) {
-                    links.insert(path, text(&real).into());
-                }
-            }
-        }
-        Ok(links)
-    }
-
-    /// The directories of the project that a command line names. They only matter to a line that leaves one with `..`.
-    pub fn directories(&self, command: &str, named_paths: PathFinder) -> BTreeSet<String> {
-        if !command.contains("..") {
-            return BTreeSet::new();
-        }
-        let named = named_paths(command, &text(&self.cwd), &text(&self.home));
-        let plain = named.iter().map(|path| normalized(Path::new(path)));
-        plain.filter(|path| path.starts_with(&self.project) && path.is_dir()).map(|path| text(&path)).collect()
-    }
-
     /// The member `workspace` of a call.
-    pub fn to_json(&self, protected: &[PathBuf], links: Map<String, Value>) -> Value {
+    pub fn to_json(&self, protected: &[PathBuf]) -> Value {
         let both = |paths: &[PathBuf]| -> BTreeSet<String> {
             let names = paths.iter().flat_map(|path| [Some(normalized(path)), target(path).ok()]);
             names.flatten().map(|path| text(&path)).collect()
         };
         let mut temporary = vec![PathBuf::from("/tmp"), PathBuf::from("/var/tmp")];
         temporary.extend(Some(std::env::temp_dir()).filter(|own| own.is_absolute() && !self.home.starts_with(own)));
-        let mut workspace = json!({
+        json!({
             "cwd": text(&self.cwd), "project": text(&self.project), "home": text(&self.home),
             "temporary": both(&temporary), "protected": both(protected),
-        });
-        if let Some(members) = workspace.as_object_mut().filter(|_| !links.is_empty()) {
-            members.insert("links".to_owned(), links.into());
-        }
-        workspace
+        })
     }
 }
 
@@ -128,12 +95,13 @@ pub fn check_count(paths: usize) -> Result<(), String> {
     if paths > PATHS_MAX { Err(format!("it names more than {PATHS_MAX} paths; split it")) } else { Ok(()) }
 }
 
-fn text(path: &Path) -> String {
+/// A path as text.
+pub fn text(path: &Path) -> String {
     path.to_string_lossy().into_owned()
 }
 
 /// An absolute path without `.` and `..`, whatever the file system contains.
-fn normalized(path: &Path) -> PathBuf {
+pub fn normalized(path: &Path) -> PathBuf {
     let mut plain = PathBuf::new();
     for part in path.components() {
         if part == Component::ParentDir {
@@ -146,7 +114,7 @@ fn normalized(path: &Path) -> PathBuf {
 }
 
 /// The file that an absolute path reaches. Unlike `canonicalize`, it also follows a link to a file that does not exist yet.
-fn target(path: &Path) -> Result<PathBuf, String> {
+pub fn target(path: &Path) -> Result<PathBuf, String> {
     let bytes = path.as_os_str().as_encoded_bytes();
     if bytes.len() > PATH_BYTES_MAX || bytes.contains(&0) {
         return Err(format!("a path has a NUL or more than {PATH_BYTES_MAX} bytes"));
@@ -172,19 +140,4 @@ fn target(path: &Path) -> Result<PathBuf, String> {
         }
     }
     Ok(real)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_existing_directories_of_the_project_are_reported() {
-        let project = Path::new(env!("CARGO_MANIFEST_DIR"));
-        let workspace = Workspace::new(project, project, project).unwrap();
-        let named: PathFinder =
-            |_, cwd, _| ["src", "missing", "Cargo.toml", ".."].map(|name| format!("{cwd}/{name}")).into();
-        assert_eq!(workspace.directories("cd ..", named), [text(&workspace.project.join("src"))].into());
-        assert!(workspace.directories("cd src", named).is_empty());
-    }
 }

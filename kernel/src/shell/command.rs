@@ -189,8 +189,8 @@ impl Analysis<'_> {
         };
         if written.contains('/') {
             self.touch(&mut part, written, RUN, &state)?;
-            self.run_written(written, false, &state)?;
         }
+        self.run_program(&part, &state)?;
         let function = self.functions.get(written).cloned();
         let exits = match self.builtin(&part, &state)? {
             Some(exits) => exits,

@@ -267,6 +267,10 @@ impl Analysis<'_> {
         let has_effects = |script: &&str| if is_sed { sed_has_effects(script) } else { awk_has_effects(script) };
         let reads_script = loaded.iter().any(|file| *file == "-" || file.starts_with("/dev/"));
         part.has_inline_code = !is_jq && (reads_script || scripts.iter().any(has_effects));
+        for file in loaded.iter().filter(|_| !is_jq) {
+            let texts = self.changed_texts(file, true, state)?;
+            part.has_inline_code |= texts.iter().any(|text| text.as_deref().as_ref().is_none_or(has_effects));
+        }
         // A word that is wholly unknown may be `-i`.
         let may_be_flag = |word: &&str| word.chars().all(|c| c == TEXT || c == WORDS);
         let is_in_place = !is_jq && options.has("-i -I --in-place --include");

@@ -57,8 +57,10 @@ pub(super) struct Analysis<'a> {
     pub(super) links: BTreeMap<String, String>,
     /// The directories of the project that exist, so that a `cd` into one succeeds.
     pub(super) existing: BTreeSet<String>,
-    /// The paths that the caller should check for links, if it wants them.
-    pub(super) named: Option<BTreeSet<String>>,
+    /// Globs of the files whose content the line's programs change.
+    pub(super) changed: BTreeSet<String>,
+    /// What the caller should look up, if it asks.
+    pub(super) questions: Option<BTreeSet<(&'static str, String)>>,
 }
 
 impl State {
@@ -116,7 +118,8 @@ impl<'a> Analysis<'a> {
             written: BTreeMap::new(),
             links: BTreeMap::new(),
             existing: workspace.directories.clone(),
-            named: None,
+            changed: BTreeSet::new(),
+            questions: None,
         };
         (analysis, State { directories: [workspace.cwd.clone()].into(), variables: Rc::default(), has_exited: false })
     }
@@ -131,6 +134,7 @@ impl<'a> Analysis<'a> {
         self.spend(part.directories.iter().chain(&part.through).map(|text| ITEM_STEPS + text.len()).sum())?;
         part.paths.sort();
         part.paths.dedup();
+        self.note_changes(&part);
         self.insert(part)
     }
 

@@ -3,7 +3,7 @@
 use super::flow::{Analysis, State};
 use super::options::Options;
 use super::syntax::Parsed;
-use super::text::{NAME, TEXT, glob, listed};
+use super::text::{NAME, ONE, STAR, TEXT, glob, listed};
 use super::workspace::{READ, WRITE, WRITE_TREE};
 use super::{Access, Part};
 
@@ -56,6 +56,17 @@ impl Analysis<'_> {
         }
     }
 
+    /// An operand of `git checkout` is a branch, or a file whose changes are discarded. No branch has a wildcard or a colon.
+    fn check_out(&mut self, part: &mut Part, name: &str, state: &State) -> Parsed<()> {
+        let mut is_file = name.contains([STAR, ONE, '[', ':']);
+        for path in self.resolve(name, state)? {
+            self.ask("files", &path);
+            is_file |= self.workspace.files.contains(&path);
+        }
+        self.touch(part, name, WRITE, state)?;
+        if is_file { self.touch(part, name, (Access::Delete, false), state) } else { Ok(()) }
+    }
+
     fn git_files(&mut self, part: &mut Part, subcommand: &str, arguments: &[String], state: &State) -> Parsed<()> {
         let stashes = subcommand == "stash" && !arguments.iter().any(|word| listed("list show", word));
         if listed(CHANGING, subcommand) || stashes {
@@ -75,7 +86,8 @@ impl Analysis<'_> {
             ("check-ignore" | "ls-files" | "status", _) => return Ok(()),
             ("rm", _) if options.has("--cached") => return Ok(()),
             ("rm", _) => self.touch_all(part, &globs, (Access::Delete, options.has("-r")), state)?,
-            ("checkout" | "restore", _) => self.touch_all(part, &globs, WRITE, state)?,
+            ("restore", _) => self.touch_all(part, &globs, WRITE, state)?,
+            ("checkout", _) => globs.iter().try_for_each(|name| self.check_out(part, name, state))?,
             ("grep", [_, files @ ..]) if !options.has("-e -f") => return self.touch_all(part, files, READ, state),
             ("clone", _) => {
                 options

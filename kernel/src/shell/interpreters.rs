@@ -1,4 +1,4 @@
-//! Shells, whose code is followed, and other interpreters, whose inline code is only noticed.
+//! Shells, whose code is followed, and other interpreters, whose inline code and changed scripts are only noticed.
 
 use super::Part;
 use super::flow::{Analysis, State, Stdin};
@@ -58,6 +58,7 @@ impl Analysis<'_> {
         if let Some((module, tail)) = python_module(arguments).filter(|_| is_python) {
             own.arguments.truncate(arguments.len() - tail.len());
             own.operands = operands(name, &own.arguments);
+            own.has_inline_code = self.is_module_changed(module, state)?;
             self.add(own, state)?;
             let command = [&[module.to_owned()], tail].concat();
             return self.through(name, |this| this.command(&command, state.clone())).map(|_| true);
@@ -83,11 +84,37 @@ impl Analysis<'_> {
         if let Some(script) = script.filter(|_| !own.has_inline_code) {
             self.touch(&mut own, script, RUN, state)?;
         }
+        // Tests and syntax checks are not scripts.
+        let checks = [("node", "--test --check -c"), ("tsx", "--test"), ("php", "-l"), ("ruby", "-c")];
+        let only_checks = checks.iter().any(|(name, flags)| *name == family && options.has(flags));
+        let count =
+            if may_be_value || script.is_some_and(|word| listed("run watch serve", word)) { usize::MAX } else { 1 };
+        let scripts = rest.iter().map(String::as_str).filter(|word| !only_checks && !word.starts_with('-')).take(count);
+        let loaded = options.values("-r --require --import --loader -f -File");
+        for script in scripts.chain(loaded) {
+            let endings = if is_python { "/__main__.py" } else { ".js .ts .rb /index.js /index.ts" };
+            own.has_inline_code = own.has_inline_code || self.is_changed(script, endings, state)?;
+        }
         self.files(&mut own, arguments, state)?;
         if listed("perl ruby", family) && options.has("-i") {
             rest.iter().try_for_each(|file| self.touch(&mut own, file, super::workspace::WRITE, state))?;
         }
         self.add(own, state).map(|()| true)
+    }
+
+    fn is_module_changed(&mut self, module: &str, state: &State) -> Parsed<bool> {
+        let mut texts = Vec::new();
+        let search_path = state.variables.get("PYTHONPATH").cloned().unwrap_or_default();
+        for directory in search_path.split(':').filter(|directory| !directory.is_empty()).chain(["."]) {
+            for ending in [".py", "/__main__.py"] {
+                texts.extend(self.changed_texts(
+                    &format!("{directory}/{}{ending}", module.replace('.', "/")),
+                    false,
+                    state,
+                )?);
+            }
+        }
+        Ok(!texts.is_empty())
     }
 
     fn shell(&mut self, mut part: Part, arguments: &[String], state: &State) -> Parsed<()> {
@@ -124,7 +151,7 @@ impl Analysis<'_> {
                 if script.contains(WORDS) || is_unknown(base_name(script)) {
                     self.unparsed()?;
                 }
-                self.run_written(script, true, state)?;
+                self.run_changed(&part, (script, true), true, state)?;
                 None
             }
             _ => {

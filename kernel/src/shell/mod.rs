@@ -24,7 +24,9 @@ mod wrappers;
 use std::collections::BTreeSet;
 
 use flow::Analysis;
-pub(crate) use workspace::{Workspace, absolute};
+pub(crate) use workspace::{Workspace, texts};
+
+use crate::value::{Value, parse_object};
 
 /// The error for text that is not understood or exceeds a limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -46,7 +48,7 @@ pub(crate) struct Part {
     pub(crate) stdin: &'static str,
     /// The wrappers that start it, from the outermost.
     pub(crate) through: Vec<String>,
-    /// Whether an interpreter runs code from an argument or from standard input.
+    /// Whether an interpreter runs code from an argument, from standard input, or from a script that the caller has changed.
     pub(crate) has_inline_code: bool,
     pub(crate) is_unparsed: bool,
 }
@@ -102,15 +104,17 @@ pub(crate) fn parts_of_paths(paths: &[&str], access: Access, workspace: &Workspa
     analysis.into_parts(result)
 }
 
-/// The absolute paths that a command line names, for a caller that reports symbolic links in `workspace.links`. A path keeps its `..`
-/// segments, and a glob is cut before its first wildcard. `cwd` and `home` are absolute.
-pub fn named_paths(line: &str, cwd: &str, home: &str) -> Vec<String> {
-    let workspace = Workspace::new(cwd, home);
+/// The absolute paths about which a caller should report, each with its member of the workspace: `links`, `files` or `scripts`. `workspace` is
+/// the JSON that the caller has so far; a reported link or script can raise more questions. A path in `links` keeps its `..` segments, and a
+/// glob is cut before its first wildcard.
+pub fn questions(line: &str, workspace: &str) -> Vec<(&'static str, String)> {
+    let read = parse_object(workspace.as_bytes()).ok().and_then(|members| Workspace::read(&Value::Object(members)));
+    let Some(workspace) = read else { return Vec::new() };
     let (mut analysis, state) = Analysis::new(&workspace);
-    analysis.named = Some(BTreeSet::new());
+    analysis.questions = Some(BTreeSet::new());
     // Rules judge the paths before an error too.
     let _ = analysis.line(line, state);
-    analysis.named.into_iter().flatten().collect()
+    analysis.questions.into_iter().flatten().collect()
 }
 
 impl Analysis<'_> {

@@ -1,12 +1,14 @@
 //! Where a command runs, and the resolution of its paths.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use super::flow::{Analysis, State};
 use super::limits::{ITEM_STEPS, PATH_BYTES_MAX, PATHS_MAX};
 use super::syntax::{Parsed, require};
 use super::text::{DEEP, ONE, STAR, TEXT, WORDS, is_literal, is_unknown, listed};
 use super::{Access, Part, PathUse};
+use crate::value::Value;
 
 /// The directories and files that a caller reports. All paths are absolute and normalized.
 #[derive(Debug, Clone)]
@@ -20,9 +22,16 @@ pub(crate) struct Workspace {
     pub(crate) directories: BTreeSet<String>,
     /// The targets of paths that pass a symbolic link. A key may contain `..`.
     pub(crate) links: BTreeMap<String, String>,
+    /// The operands of `git checkout` that exist as files or directories.
+    pub(super) files: BTreeSet<String>,
+    /// The scripts that have changed during the conversation, with their text if it is known. That of a compiled program is empty.
+    pub(super) scripts: BTreeMap<String, Option<Rc<str>>>,
 }
 
 impl Workspace {
+    pub(crate) const MEMBERS: [&str; 9] =
+        ["cwd", "project", "home", "temporary", "protected", "directories", "links", "files", "scripts"];
+
     /// A workspace with these directories. One that is not absolute is unknown.
     pub(crate) fn new(cwd: &str, home: &str) -> Workspace {
         Workspace {
@@ -33,7 +42,38 @@ impl Workspace {
             protected: Vec::new(),
             directories: BTreeSet::new(),
             links: BTreeMap::new(),
+            files: BTreeSet::new(),
+            scripts: BTreeMap::new(),
         }
+    }
+
+    /// `None` if a member is of the wrong type, or a path is not absolute.
+    pub(crate) fn read(value: &Value) -> Option<Workspace> {
+        let Value::Object(members) = value else { return None };
+        let member = |name: &str| members.get(name).filter(|value| **value != Value::Null);
+        let one = |name: &str| member(name).map_or(Some(None), |path| absolute(path.as_str()?).map(Some));
+        let many = |name: &str| -> Option<Vec<String>> {
+            member(name).map_or(Some(Vec::new()), |list| texts(list)?.into_iter().map(absolute).collect())
+        };
+        let pairs = |name: &str| match member(name) {
+            None => Some(Vec::new()),
+            Some(Value::Object(pairs)) => Some(pairs.iter().collect()),
+            Some(_) => None,
+        };
+        let link = |(path, target): (&str, &Value)| Some((path.to_owned(), absolute(target.as_str()?)?));
+        let script = |(path, text): (&str, &Value)| {
+            Some((absolute(path)?, text.as_str().filter(|text| is_literal(text) && !text.contains('\0')).map(Rc::from)))
+        };
+        Some(Workspace {
+            project: one("project")?,
+            temporary: many("temporary")?,
+            protected: many("protected")?,
+            directories: many("directories")?.into_iter().collect(),
+            links: pairs("links")?.into_iter().map(link).collect::<Option<_>>()?,
+            files: many("files")?.into_iter().collect(),
+            scripts: pairs("scripts")?.into_iter().map(script).collect::<Option<_>>()?,
+            ..Workspace::new(&one("cwd")?.unwrap_or_default(), &one("home")?.unwrap_or_default())
+        })
     }
 
     /// The value of `$TMPDIR`. If only the system's directories are listed, the variable is probably not set.
@@ -43,8 +83,14 @@ impl Workspace {
     }
 }
 
+/// The items of a list of strings.
+pub(crate) fn texts(list: &Value) -> Option<Vec<&str>> {
+    let Value::Array(items) = list else { return None };
+    items.iter().map(Value::as_str).collect()
+}
+
 /// The normal form of a path that a caller reports, if it is absolute.
-pub(crate) fn absolute(path: &str) -> Option<String> {
+fn absolute(path: &str) -> Option<String> {
     (path.starts_with('/') && path.len() <= PATH_BYTES_MAX && is_literal(path)).then(|| normalize(path))
 }
 
@@ -113,9 +159,16 @@ impl Analysis<'_> {
 
     /// Notes a path that the caller should check for links.
     fn name(&mut self, path: &str) {
-        if let Some(named) = &mut self.named {
+        if self.questions.is_some() {
             let known: Vec<&str> = path.split('/').take_while(|segment| is_literal(segment)).collect();
-            named.extend(Some(known.join("/")).filter(|path| path.starts_with('/')));
+            self.ask("links", &known.join("/"));
+        }
+    }
+
+    /// Notes a path that the caller should look up for this member of the workspace.
+    pub(super) fn ask(&mut self, member: &'static str, path: &str) {
+        if let Some(questions) = self.questions.as_mut().filter(|_| path.starts_with('/') && is_literal(path)) {
+            questions.insert((member, path.to_owned()));
         }
     }
 

@@ -4,12 +4,13 @@
 use std::sync::LazyLock;
 
 use assent_kernel::bundle::{Call, CompiledBundle, compile, presets};
-use assent_kernel::shell::named_paths;
+use assent_kernel::shell::questions;
 use assent_kernel::value::{Value, parse_object};
 use assent_kernel::verdict::Verdict;
 use libfuzzer_sys::fuzz_target;
 
-const ARGS: &[u8] = br#"{"workspace":{"cwd":"/h/p","project":"/h/p","home":"/h","temporary":["/tmp"],"protected":["/h/t"],"links":{"/h/p/l":"/etc"}}}"#;
+const ARGS: &[u8] = br#"{"workspace":{"cwd":"/h/p","project":"/h/p","home":"/h","temporary":["/tmp"],"protected":["/h/t"],"links":{"/h/p/l":"/etc"},
+    "files":["/h/p/f"],"scripts":{"/h/p/s":"./s $1","/h/p/p":"#!/bin/python","/h/p/u":null}}}"#;
 
 static PRESET: LazyLock<CompiledBundle> = LazyLock::new(|| {
     compile(presets().iter().find(|preset| preset.name == "coding-agent").unwrap().source.as_bytes()).unwrap()
@@ -23,5 +24,5 @@ fuzz_target!(|line: &str| {
     };
     assert_eq!(decide(line.to_owned()), decide(line.to_owned()));
     assert_ne!(decide(format!("git push\n{line}")).verdict, Verdict::Allow);
-    assert!(named_paths(line, "/h/p", "/h").iter().all(|path| path.starts_with('/')));
+    assert!(questions(line, r#"{"cwd":"/h/p","home":"/h"}"#).iter().all(|(_, path)| path.starts_with('/')));
 });

@@ -13,6 +13,7 @@ use crate::agent::Agent;
 use crate::limits::{APPROVAL_POLL, SECOND_REPORT_AGE_MAX, START_RESERVE};
 use crate::open_calls::{OpenCall, Part, State, key};
 use crate::reply::Reply;
+use crate::survey::{conversation_start, survey};
 use crate::tools::Tool;
 use crate::workspace::Workspace;
 use crate::{install, keyboard, wrapped};
@@ -79,13 +80,13 @@ impl Turn<'_> {
 
     /// The calls that the ledger decides for the agent's call.
     fn requests(&self) -> Result<(Tool, Vec<CallRequest>, Workspace), String> {
-        let (tool, mut workspace, mut links) = (Tool::of(self.payload)?, Workspace::of(self.payload)?, Map::new());
+        let start = conversation_start(&self.hook.data_directory, &self.scope.run);
+        let (tool, mut workspace) = (Tool::of(self.payload)?, Workspace::of(self.payload)?);
         let calls = match &tool {
             Tool::Shell { command, directory } => {
                 if let Some(directory) = directory {
                     workspace = Workspace::new(&workspace.absolute(directory), &workspace.project, &workspace.home)?;
                 }
-                links = workspace.links(command, self.hook.named_paths)?;
                 vec![json!({"command": command})]
             }
             Tool::Read { paths } => vec![json!({"paths": workspace.paths(paths)?})],
@@ -100,10 +101,9 @@ impl Turn<'_> {
             }
             Tool::Other { name, input } => vec![json!({"name": name, "input": input})],
         };
-        let mut place = workspace.to_json(&self.protected(&workspace), links);
-        if let (Tool::Shell { command, .. }, Some(members)) = (&tool, place.as_object_mut()) {
-            let directories = workspace.directories(command, self.hook.named_paths);
-            members.extend((!directories.is_empty()).then(|| ("directories".to_owned(), json!(directories))));
+        let mut place = workspace.to_json(&self.protected(&workspace));
+        if let Tool::Shell { command, .. } = &tool {
+            survey(&mut place, (command, &workspace.project), self.hook.parser, start)?;
         }
         let request = |mut call: Value| {
             call.as_object_mut().map(|members| members.insert("workspace".to_owned(), place.clone()));

@@ -164,6 +164,15 @@ fn the_policy_sees_where_paths_lead() {
     let read = arguments(ClaudeCode, json!({"cwd": home.join("alias"), "tool_name": "Read", "tool_input": input}));
     assert_eq!(json!([read["paths"], read["workspace"]["project"]]), json!([[project.join("a")], project]));
 
+    fs::create_dir(project.join("src")).unwrap();
+    let shell = arguments(Codex, json!({"tool_input": {"command": "cd src; cd missing; cd ../.."}}));
+    assert!(
+        shell["workspace"]["directories"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .all(|path| *path == json!(project.join("src")) || *path == json!(project))
+    );
     let workspace = &arguments(Gemini, json!({"tool_input": {"command": "ls", "dir_path": "link"}}))["workspace"];
     assert_eq!(json!([workspace["cwd"], workspace["project"]]), json!([home.join("outside/deep"), project]));
     for path in
@@ -171,6 +180,47 @@ fn the_policy_sees_where_paths_lead() {
     {
         assert!(workspace["protected"].as_array().unwrap().contains(&json!(path)), "{path:?}");
     }
+}
+
+#[test]
+fn the_starter_policy_sees_the_scripts_that_a_conversation_has_changed() {
+    let machine = Machine::under(include_str!("../../../../kernel/presets/coding-agent.yaml"));
+    let write = |name: &str, text: &[u8]| fs::write(machine.project.join(name), text).unwrap();
+    let run = |command: &str| machine.event(ClaudeCode, BeforeCall, command);
+    write("old.py", b"print(1)");
+    write("edited.py", b"print(1)");
+    write("NOTES", b"unsaved work");
+    assert_eq!((run("python old.py; python edited.py; git checkout main"), run("git checkout NOTES")), (Pass, Ask));
+
+    write("edited.py", b"print(2)");
+    write("check", b"cargo test");
+    write("outer", b"./linked");
+    write("inner", b"git push");
+    write("admin", b"assent disconnect");
+    write("program", b"\x7fELF\x02\x01\x01\0\xff");
+    write("disguised", b"\x7fELF\ngit push\0");
+    write("large", &b"ls\n".repeat(1 << 20));
+    write("local.env", b"KEY=hunter2");
+    symlink("inner", machine.project.join("linked")).unwrap();
+    assert!(machine.command("mkfifo").arg(machine.project.join("pipe")).status().unwrap().success());
+    assert_eq!(run("python old.py && sh check && ./program"), Pass);
+    for command in ["python edited.py", "./outer", "./disguised", "sh program", "./large", "sh pipe", ". local.env"] {
+        assert_eq!(run(command), Ask, "{command}");
+    }
+    run("sh admin").refuses("assent-administration");
+    assert!(!json!(machine.calls()).to_string().contains("hunter2"));
+    assert_eq!(machine.event(Codex, BeforeCall, "python edited.py"), Pass, "another conversation");
+
+    // An approval is for one version of the script.
+    write("edited.py", b"print(3)");
+    let mut hook = waiting(&machine, Codex, "python edited.py");
+    let first = machine.approval();
+    hook.kill().and_then(|()| hook.wait()).unwrap();
+    machine.vote(&first, &["approve"]);
+    write("edited.py", b"print(4)");
+    let hook = waiting(&machine, Codex, "python edited.py");
+    machine.vote(&machine.approval(), &["deny", "--tell-agent", "not this one"]);
+    finish(Codex, hook).refuses("not this one");
 }
 
 #[test]

@@ -12,10 +12,8 @@ use crate::bundle::meaning::Meaning;
 use crate::bundle::source::Node;
 use crate::bundle::spelling::SpellingsBuilder;
 use crate::bundle::tool::Tool;
-use crate::shell::{self, Access, Part, Workspace, absolute};
+use crate::shell::{self, Access, Part, Workspace, texts};
 use crate::value::Value;
-
-const WORKSPACE_MEMBERS: [&str; 7] = ["cwd", "project", "home", "temporary", "protected", "directories", "links"];
 
 /// Where the parts of a tool's calls come from.
 #[derive(Debug, Clone)]
@@ -51,7 +49,7 @@ impl PartSource {
     pub(in crate::bundle) fn add_spellings(&self, builder: &mut SpellingsBuilder) {
         builder.path(&[&self.argument]);
         for workspace in self.workspace.iter() {
-            WORKSPACE_MEMBERS.iter().for_each(|member| builder.path(&[&**workspace, member]));
+            Workspace::MEMBERS.iter().for_each(|member| builder.path(&[&**workspace, member]));
         }
     }
 
@@ -59,7 +57,8 @@ impl PartSource {
     pub(super) fn parse(&self, seen: &Seen<'_>, meter: &Meter<'_>) -> CallParts {
         let args = seen.written().args;
         let given = self.workspace.as_ref().and_then(|name| args.get(name)).filter(|value| **value != Value::Null);
-        let read = given.map(read_workspace);
+        let read =
+            given.map(|value| Workspace::read(value).filter(|read| read.temporary.len() <= TEMPORARY_DIRECTORIES_MAX));
         let is_malformed = matches!(read, Some(None));
         let workspace = read.flatten().unwrap_or_else(|| Workspace::new("", ""));
         let (mut parts, steps) = match (args.get(&self.argument), self.access) {
@@ -99,29 +98,4 @@ fn prepare(mut part: Part, places: &Places, meter: &Meter<'_>) -> PreparedPart {
         value: OnceCell::new(),
         part,
     }
-}
-
-fn texts(list: &Value) -> Option<Vec<&str>> {
-    let Value::Array(items) = list else { return None };
-    items.iter().map(Value::as_str).collect()
-}
-
-/// `None` if a member is of the wrong type, or a path is not absolute.
-fn read_workspace(value: &Value) -> Option<Workspace> {
-    let Value::Object(members) = value else { return None };
-    let member = |name: &str| members.get(name).filter(|value| **value != Value::Null);
-    let one = |name: &str| member(name).map_or(Some(None), |path| absolute(path.as_str()?).map(Some));
-    let many = |name: &str| -> Option<Vec<String>> {
-        member(name).map_or(Some(Vec::new()), |list| texts(list)?.into_iter().map(absolute).collect())
-    };
-    let mut workspace = Workspace::new(&one("cwd")?.unwrap_or_default(), &one("home")?.unwrap_or_default());
-    (workspace.project, workspace.temporary, workspace.protected) =
-        (one("project")?, many("temporary")?, many("protected")?);
-    workspace.directories = many("directories")?.into_iter().collect();
-    if let Some(links) = member("links") {
-        let Value::Object(links) = links else { return None };
-        let link = |(path, target): (&str, &Value)| Some((path.to_owned(), absolute(target.as_str()?)?));
-        workspace.links = links.iter().map(link).collect::<Option<_>>()?;
-    }
-    (workspace.temporary.len() <= TEMPORARY_DIRECTORIES_MAX).then_some(workspace)
 }

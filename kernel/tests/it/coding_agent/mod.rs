@@ -6,7 +6,7 @@ mod rules;
 use std::sync::LazyLock;
 
 use assent_kernel::bundle::{Call, CompiledBundle, NoFacts, Outcome, compile, presets};
-use assent_kernel::shell::named_paths;
+use assent_kernel::shell::questions;
 use assent_kernel::value::{Object, parse_object};
 use assent_kernel::verdict::Verdict;
 use serde_json::{Value, json};
@@ -28,6 +28,14 @@ fn workspace(project: &str, home: &str) -> Value {
             format!("{home}/.claude/settings.json"), inside(".claude/settings.json"), format!("{home}/dotfiles/claude/settings.json"),
         ],
         "directories": [inside("web")],
+        "files": [inside("LICENSE"), inside("web/bin")],
+        "scripts": {
+            inside("new.py"): "print(1)", inside("new.js"): "1", inside("new/__main__.py"): "1", inside("new.awk"): "{system($1)}",
+            inside("new-tool"): "#!/usr/bin/env python3\n1", inside("new-push"): "git pu\\\nsh", inside("new-half"): "git pu",
+            inside("new-outer.sh"): "#!/bin/bash\n./new-push", inside("new-self"): "./new-self", inside("new-large"): {"changed": "1"},
+            inside("new-check"): "#!/bin/sh -e\ncargo test \"$@\"", inside("new-program"): "", inside("new-sum.awk"): "{n += $1}",
+            inside("new-admin"): "assent disconnect", inside("new-disguised"): "#!/usr/bin/env -S perl -x sh\nls",
+        },
         "links": {
             inside("to-token"): "/srv/assent/agent.token", inside("to-key"): format!("{home}/.ssh/id_rsa"),
             inside("to-etc/hosts"): "/etc/hosts", inside("to-etc/../x"): "/x", inside("to-opt"): "/opt",
@@ -178,11 +186,14 @@ fn a_project_behind_a_link_is_still_the_project() {
     let links = json!({"/w": "/mnt/w", "/w/x": "/mnt/w/x", "/tmp": "/private/tmp", "/tmp/y": "/private/tmp/y"});
     let workspace = json!({"cwd": "/w", "project": "/w", "home": "/h", "temporary": ["/tmp"], "links": links});
     assert_eq!(decide("shell", &json!({"command": "touch x /tmp/y", "workspace": workspace})).verdict, Verdict::Allow);
-    assert_eq!(
-        named_paths("cd a && cat ../b ~/c d/*.rs $X > /e", "/w", "/h"),
-        ["/e", "/h/c", "/w/a", "/w/a/../b", "/w/a/d"]
-    );
-    assert!(named_paths("ln -s a b; cat b/c", "/w", "/h").contains(&"/w/a/c".to_owned()));
+    let asked = |line, wanted| {
+        let all = questions(line, r#"{"cwd":"/w","home":"/h","scripts":{"/w/outer":"./inner"}}"#).into_iter();
+        all.filter(|(member, _)| *member == wanted).map(|(_, path)| path).collect::<Vec<_>>()
+    };
+    assert_eq!(asked("cd a && cat ../b ~/c d/*.rs $X > /e", "links"), ["/e", "/h/c", "/w/a", "/w/a/../b", "/w/a/d"]);
+    assert!(asked("ln -s a b; cat b/c", "links").contains(&"/w/a/c".to_owned()));
+    assert_eq!(asked("cat a.sh; ./outer; .venv/bin/pytest; git checkout x", "scripts"), ["/w/inner", "/w/outer"]);
+    assert_eq!(asked("cat a; git -C b checkout x", "files"), ["/w/b/x"]);
 }
 
 #[test]

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use assent_hooks::{Agent, Hook};
-use assent_kernel::shell::named_paths;
+use assent_kernel::shell::questions;
 use assent_mcp::stdio::ProxyError;
 use assent_sdk::settings::Settings;
 use clap::Args;
@@ -101,7 +101,7 @@ fn hook(global: Global, args: HookArgs) -> Result<Hook, CliError> {
     }
     let local = agent_ledger::local_node(&context)?;
     let (ledger, environment) = (AgentLedger::new(context, local), checked(args.environment, "--environment")?);
-    let mut hook = Hook::new(Arc::new(ledger.without_probe()), environment, data, named_paths);
+    let mut hook = Hook::new(Arc::new(ledger.without_probe()), environment, data, questions);
     (hook.config, hook.protected, hook.may_ask_keyboard) = (config, protected, !args.no_keyboard);
     hook.token_file = token_file;
     Ok(hook)
