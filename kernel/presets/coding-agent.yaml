@@ -176,7 +176,7 @@ rules:
         - {program: [docker, podman, docker-compose], subcommand: [down, compose down], flags: [-v, --volumes]}
         - {program: [psql, mysql, mariadb, sqlite3, mongosh, redis-cli], certain: true,
             arguments: ["*drop *", "*.drop*(*", "*truncate *", "*delete from*", "*.delete*(*", "flush*"]}
-        - {program: [psql, mysql, mariadb, sqlite3, mongosh, redis-cli], stdin: [pipe, text]}
+        - {program: [psql, mysql, mariadb, sqlite3, mongosh, redis-cli], stdin: [file, pipe, text]}
         - {program: [rails, rake], arguments: [db:drop*, "db:*reset", db:purge*, db:schema:load, db:truncate*], certain: true}
         - {program: ["python*", php], subcommand: ["*manage.py flush", "*manage.py reset_db", artisan migrate:fresh, artisan migrate:re*, artisan db:wipe], certain: true}
         - {program: [prisma, supabase, kind, minikube, vagrant], subcommand: [migrate reset, db reset, delete, destroy], certain: true}

@@ -49,9 +49,9 @@ pub fn survey(
     let (mut asked, mut room) = (BTreeSet::new(), SCRIPTS_BYTES_MAX);
     let (mut links, mut scripts, mut directories, mut files) =
         (BTreeMap::new(), BTreeMap::new(), BTreeSet::new(), BTreeSet::new());
-    // A link or a script can lead to more paths. The parser's limits end this.
+    // A link or a script's text can lead to more paths. The parser's limits end this.
     loop {
-        let known = links.len() + scripts.len();
+        let known = (links.len(), room);
         for (member, name) in parser(command, &workspace.to_string()) {
             // A longer word is not a path that the system accepts.
             if name.len() > PATH_BYTES_MAX || name.contains('\0') || !asked.insert((member, name.clone())) {
@@ -59,7 +59,17 @@ pub fn survey(
             }
             let path = Path::new(&name);
             match member {
-                "scripts" => scripts.extend(changed_script(path, start, &mut room).map(|script| (name, script))),
+                "scripts" | "changes" => {
+                    // An approval is for one version of a script.
+                    if let Some(file) = fs::metadata(path).ok().filter(|file| !file.is_dir() && stamp(file) >= start) {
+                        // Opening a named pipe would block.
+                        let script =
+                            (member == "scripts" && file.is_file()).then(|| script_text(path, &mut room)).flatten();
+                        let changed = json!({"changed": format!("{}.{:09}", file.ctime(), file.ctime_nsec())});
+                        scripts.entry(name.clone()).or_insert(changed);
+                        scripts.extend(script.map(|script| (name, json!(script))));
+                    }
+                }
                 "files" => files.extend(path.symlink_metadata().is_ok().then_some(name)),
                 _ => {
                     let (real, plain) = (target(path)?, normalized(path));
@@ -81,35 +91,26 @@ pub fn survey(
         if let Some(workspace) = workspace.as_object_mut() {
             workspace.extend(members.map(|(name, value)| (name.to_owned(), value)));
         }
-        if links.len() + scripts.len() == known {
+        if (links.len(), room) == known {
             return Ok(());
         }
     }
 }
 
-/// A file that has changed since `start`: its text, nothing for a compiled program, or else the time of the change. An approval is therefore
-/// for one version of a script.
-fn changed_script(path: &Path, start: Stamp, room: &mut usize) -> Option<Value> {
-    let file = fs::metadata(path).ok().filter(|file| !file.is_dir() && stamp(file) >= start)?;
+/// A script's text, if it fits in the remaining bytes. That of a compiled program is empty.
+fn script_text(path: &Path, room: &mut usize) -> Option<String> {
+    let real = path.canonicalize().ok()?;
+    let name = real.file_name()?.to_string_lossy();
     let mut bytes = Vec::new();
-    // `source .env` must not put its secrets into the call, and opening a named pipe would block.
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let is_read = file.is_file()
-        && !name.starts_with('.')
-        && !name.ends_with(".env")
-        && File::open(path).and_then(|file| file.take(*room as u64 + 16).read_to_end(&mut bytes)).is_ok();
+    File::open(&real).ok()?.take(*room as u64 + 16).read_to_end(&mut bytes).ok()?;
     // Without a NUL at its start, a shell would run a malformed program as a script.
     if PROGRAM_HEADERS.iter().any(|header| bytes.starts_with(header))
         && bytes.iter().take(16).take_while(|byte| **byte != b'\n').any(|byte| *byte == 0)
     {
-        return Some(json!(""));
+        return Some(String::new());
     }
-    let script = String::from_utf8(bytes).ok().filter(|script| is_read && !script.contains('\0'));
-    match script.and_then(|script| Some((room.checked_sub(assent_sdk::json::quoted(&script).len())?, script))) {
-        Some((left, script)) => {
-            *room = left;
-            Some(script.into())
-        }
-        None => Some(json!({"changed": format!("{}.{:09}", file.ctime(), file.ctime_nsec())})),
-    }
+    let may_be_secret = name.starts_with('.') || name.ends_with(".env");
+    let script = String::from_utf8(bytes).ok().filter(|script| !may_be_secret && !script.contains('\0'))?;
+    *room = room.checked_sub(assent_sdk::json::quoted(&script).len())?;
+    Some(script)
 }

@@ -60,7 +60,7 @@ enum Step {
     Alias(NodeIndex),
     AnyElement,
     AnyMember,
-    /// A second edge for a member whose name is not that of its [`variable`]. It leads nowhere.
+    /// A second edge for a member whose name has a [`variable`]. It leads nowhere.
     Parameter {
         variable: Box<str>,
         name: Box<str>,

@@ -268,7 +268,7 @@ impl Analysis<'_> {
         let reads_script = loaded.iter().any(|file| *file == "-" || file.starts_with("/dev/"));
         part.has_inline_code = !is_jq && (reads_script || scripts.iter().any(has_effects));
         for file in loaded.iter().filter(|_| !is_jq) {
-            let texts = self.changed_texts(file, true, state)?;
+            let texts = self.changed_texts((file, true), "scripts", state)?;
             part.has_inline_code |= texts.iter().any(|text| text.as_deref().as_ref().is_none_or(has_effects));
         }
         // A word that is wholly unknown may be `-i`.

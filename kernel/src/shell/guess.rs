@@ -6,7 +6,7 @@ use super::syntax::Parsed;
 use super::text::{base_name, listed};
 
 const COMMANDS: &str = "rm rimraf shred git gh sudo sh bash zsh curl wget nc ssh scp npm npx pnpm yarn pip pip3 python \
-    python3 node perl ruby cat cp mv tee sed dd chmod find kill pkill killall docker kubectl terraform";
+    python3 node tsx ts-node vite-node bun deno php perl ruby cat cp mv tee sed dd chmod find kill pkill killall docker kubectl terraform";
 /// `assent` is also the name of a package or a directory, so it only counts before one of these.
 const ASSENT_COMMANDS: &str = "approval policy connect disconnect hook kill-switch credential budget local";
 /// Programs whose arguments are often the names of other programs, or text about them.

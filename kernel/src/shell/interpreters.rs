@@ -3,6 +3,7 @@
 use super::Part;
 use super::flow::{Analysis, State, Stdin};
 use super::options::{Options, operands};
+use super::scripts::is_script;
 use super::syntax::Parsed;
 use super::text::{WORDS, base_name, is_unknown, listed};
 use super::workspace::RUN;
@@ -58,7 +59,11 @@ impl Analysis<'_> {
         if let Some((module, tail)) = python_module(arguments).filter(|_| is_python) {
             own.arguments.truncate(arguments.len() - tail.len());
             own.operands = operands(name, &own.arguments);
-            own.has_inline_code = self.is_module_changed(module, state)?;
+            for directory in self.search_path("PYTHONPATH", state)?.into_iter().chain([".".to_owned()]) {
+                let file = format!("{directory}/{}", module.replace('.', "/"));
+                own.has_inline_code |= self.is_changed((&format!("{file}.py"), false), "", state)?
+                    || self.is_changed((&format!("{file}/__main__.py"), false), "", state)?;
+            }
             self.add(own, state)?;
             let command = [&[module.to_owned()], tail].concat();
             return self.through(name, |this| this.command(&command, state.clone())).map(|_| true);
@@ -87,34 +92,22 @@ impl Analysis<'_> {
         // Tests and syntax checks are not scripts.
         let checks = [("node", "--test --check -c"), ("tsx", "--test"), ("php", "-l"), ("ruby", "-c")];
         let only_checks = checks.iter().any(|(name, flags)| *name == family && options.has(flags));
-        let count =
-            if may_be_value || script.is_some_and(|word| listed("run watch serve", word)) { usize::MAX } else { 1 };
-        let scripts = rest.iter().map(String::as_str).filter(|word| !only_checks && !word.starts_with('-')).take(count);
-        let loaded = options.values("-r --require --import --loader -f -File");
-        for script in scripts.chain(loaded) {
+        let may_follow = may_be_value || script.is_some_and(|word| listed("run watch serve", word));
+        let words = rest.iter().map(String::as_str).filter(|word| !word.starts_with('-'));
+        let count = if may_follow { words.clone().position(is_script).map_or(usize::MAX, |at| at + 1) } else { 1 };
+        for name in words
+            .take(if only_checks { 0 } else { count })
+            .chain(options.values("-r --require --import --loader -f -File"))
+        {
             let endings = if is_python { "/__main__.py" } else { ".js .ts .rb /index.js /index.ts" };
-            own.has_inline_code = own.has_inline_code || self.is_changed(script, endings, state)?;
+            own.has_inline_code =
+                own.has_inline_code || self.is_changed((name, name.contains(['.', '/'])), endings, state)?;
         }
         self.files(&mut own, arguments, state)?;
         if listed("perl ruby", family) && options.has("-i") {
             rest.iter().try_for_each(|file| self.touch(&mut own, file, super::workspace::WRITE, state))?;
         }
         self.add(own, state).map(|()| true)
-    }
-
-    fn is_module_changed(&mut self, module: &str, state: &State) -> Parsed<bool> {
-        let mut texts = Vec::new();
-        let search_path = state.variables.get("PYTHONPATH").cloned().unwrap_or_default();
-        for directory in search_path.split(':').filter(|directory| !directory.is_empty()).chain(["."]) {
-            for ending in [".py", "/__main__.py"] {
-                texts.extend(self.changed_texts(
-                    &format!("{directory}/{}{ending}", module.replace('.', "/")),
-                    false,
-                    state,
-                )?);
-            }
-        }
-        Ok(!texts.is_empty())
     }
 
     fn shell(&mut self, mut part: Part, arguments: &[String], state: &State) -> Parsed<()> {
@@ -151,7 +144,7 @@ impl Analysis<'_> {
                 if script.contains(WORDS) || is_unknown(base_name(script)) {
                     self.unparsed()?;
                 }
-                self.run_changed(&part, (script, true), true, state)?;
+                self.run_changed((script, true), Some(&name), state)?;
                 None
             }
             _ => {

@@ -5,14 +5,24 @@ use std::rc::Rc;
 use super::flow::{Analysis, State};
 use super::interpreters::SHELLS;
 use super::syntax::Parsed;
-use super::text::{STAR, base_name, is_literal, is_mark, listed, overlap};
+use super::text::{STAR, TEXT, WORDS, base_name, is_literal, is_mark, listed, overlap};
 use super::workspace::WRITE;
+use super::wrappers::CONTAINERS;
 use super::{Access, Part};
 
 /// Programs whose writes leave no new script: they compile, change no content, or have their text noted.
 const NO_SCRIPT_WRITERS: &str = "cc c++ gcc g++ clang clang++ rustc cargo go swiftc strip chmod chown chgrp xattr touch mkdir mktemp venv virtualenv tee";
 /// Directories whose scripts change with each installation. A policy should guard writes to them.
 const INSTALLED: &str = "node_modules .venv venv";
+
+/// Programs other than interpreters that run the scripts in their arguments.
+const RUNNERS: &str =
+    "cprofile profile pdb trace coverage streamlit torchrun accelerate nodemon pm2 mix psql sqlite3 duckdb mongosh";
+
+/// Whether a name has the ending of a script for another interpreter than a shell.
+pub(super) fn is_script(name: &str) -> bool {
+    name.rsplit_once('.').is_some_and(|(_, ending)| listed("py js mjs cjs ts mts tsx rb pl php lua exs sql", ending))
+}
 
 /// Whether a shell runs the text, if its first line names an interpreter.
 fn names_shell(text: &str) -> Option<bool> {
@@ -50,7 +60,7 @@ impl Analysis<'_> {
         // These name only their directory.
         let changes_all = listed("patch apply_patch applypatch", &part.program)
             || (part.program == "git"
-                && !part.operands.first().is_some_and(|(first, _)| listed("add commit mv rm", first)));
+                && part.operands.first().is_some_and(|(first, _)| listed("apply am clone", first)));
         for written in part.paths.iter().filter(|path| path.access == Access::Write) {
             let glob = written.path.replace(is_mark, STAR.encode_utf8(&mut [0; 4]));
             if written.is_tree || changes_all || !is_literal(&glob) {
@@ -60,18 +70,35 @@ impl Analysis<'_> {
         }
     }
 
+    /// The paths of a script. A container's directory, and that of an installed program, is unknown, so the project stands in for it.
+    fn script_paths(&mut self, script: &str, state: &State) -> Parsed<Vec<String>> {
+        let is_in_container = self.through.iter().any(|wrapper| listed(CONTAINERS, wrapper));
+        let root = self.workspace.project.as_ref().unwrap_or(&self.workspace.cwd);
+        let locate =
+            |path: String| match path.strip_prefix([TEXT, WORDS]).filter(|rest| is_literal(rest) && is_literal(root)) {
+                Some(rest) if is_in_container || rest.starts_with("/bin/") => format!("{root}{rest}"),
+                _ => path,
+            };
+        Ok(self.resolve(script, state)?.into_iter().map(locate).collect())
+    }
+
     /// The texts that a script may have, if the line or an earlier call has changed it; `None` for one that is unknown. Unless `is_file`, the word
-    /// may be a subcommand or a module instead, so only a change of that very path counts.
-    pub(super) fn changed_texts(&mut self, script: &str, is_file: bool, state: &State) -> Parsed<Vec<Option<Rc<str>>>> {
+    /// may be a subcommand or a module instead, so only a change of that very path counts. `question` is for the caller.
+    pub(super) fn changed_texts(
+        &mut self,
+        (script, is_file): (&str, bool),
+        question: &'static str,
+        state: &State,
+    ) -> Parsed<Vec<Option<Rc<str>>>> {
         let mut texts = Vec::new();
-        for path in self.resolve(script, state)? {
+        for path in self.script_paths(script, state)? {
             let inside =
                 self.workspace.project.as_ref().and_then(|project| path.strip_prefix(project)?.strip_prefix('/'));
             let is_installed = is_literal(&path)
                 && inside.unwrap_or(&path).split('/').rev().skip(1).any(|name| listed(INSTALLED, name));
             let written = self.written.get(&path).cloned();
             if !is_installed {
-                self.ask("scripts", &path);
+                self.ask(question, &path);
                 self.spend(self.changed.iter().filter(|_| is_file).map(|glob| 1 + glob.len() * path.len() / 8).sum())?;
                 let may_be_changed = || {
                     (written.is_none() && !is_literal(&path))
@@ -92,60 +119,68 @@ impl Analysis<'_> {
         Ok(texts)
     }
 
-    /// Whether the caller has changed the file that an interpreter loads for this name.
-    pub(super) fn is_changed(&mut self, name: &str, endings: &str, state: &State) -> Parsed<bool> {
-        let mut texts = self.changed_texts(name, name.contains(['.', '/']), state)?;
+    /// Whether the caller has changed the file that an interpreter loads for this name, or for the name with one of these endings.
+    pub(super) fn is_changed(&mut self, (name, is_file): (&str, bool), endings: &str, state: &State) -> Parsed<bool> {
+        let mut texts = self.changed_texts((name, is_file), "changes", state)?;
         for ending in endings.split_ascii_whitespace() {
-            texts.extend(self.changed_texts(&format!("{name}{ending}"), false, state)?);
+            texts.extend(self.changed_texts((&format!("{name}{ending}"), false), "changes", state)?);
         }
         Ok(!texts.is_empty())
     }
 
-    /// Visits a script that the caller has changed, and that this part runs: as a shell's argument, or as a program.
-    pub(super) fn run_changed(
-        &mut self,
-        part: &Part,
-        (script, is_file): (&str, bool),
-        by_shell: bool,
-        state: &State,
-    ) -> Parsed<()> {
-        for text in self.changed_texts(script, is_file, state)? {
+    /// Visits a changed script that a shell runs as its argument or, without `shell`, that the system runs. Returns whether it is other code.
+    pub(super) fn run_changed(&mut self, script: (&str, bool), shell: Option<&str>, state: &State) -> Parsed<bool> {
+        // A sourced file often has secrets, which must not become part of the call.
+        let question = if matches!(shell, Some("source" | ".")) { "changes" } else { "scripts" };
+        let mut is_code = false;
+        for text in self.changed_texts(script, question, state)? {
             // A shell may read a compiled program as text.
-            let Some(text) = text.filter(|text| !by_shell || !text.is_empty()) else {
+            let Some(text) = text.filter(|text| shell.is_none() || !text.is_empty()) else {
                 self.unparsed()?;
                 continue;
             };
             self.spend(text.len())?;
-            if by_shell || names_shell(&text).unwrap_or(true) {
-                self.inner_line(base_name(script), &text, state)?;
+            if shell.is_some() || names_shell(&text).unwrap_or(true) {
+                let mut inner = self.child(state)?;
+                self.set_arguments(None, &mut inner)?;
+                self.set("0", script.0.to_owned(), &mut inner)?;
+                self.through(base_name(script.0), |this| this.script(&text, inner))?;
             } else {
-                self.add(Part { has_inline_code: true, ..part.clone() }, state)?;
+                is_code = true;
             }
         }
-        Ok(())
+        Ok(is_code)
     }
 
-    /// Visits the changed scripts that a program's name may stand for.
+    /// The known directories in a search path that the line sets.
+    pub(super) fn search_path(&mut self, variable: &str, state: &State) -> Parsed<Vec<String>> {
+        let Some(value) = state.variables.get(variable) else { return Ok(Vec::new()) };
+        self.spend(value.len())?;
+        Ok(value
+            .split(':')
+            .filter(|entry| is_literal(entry))
+            .map(|entry| if entry.is_empty() { "." } else { entry }.to_owned())
+            .collect())
+    }
+
+    /// Visits the changed scripts that a program's name may stand for, and those that it starts.
     pub(super) fn run_program(&mut self, part: &Part, state: &State) -> Parsed<()> {
-        let name = part.written.as_str();
-        if name.contains('/') {
-            return self.run_changed(part, (name, true), false, state);
-        }
-        let search_path = state.variables.get("PATH").cloned().unwrap_or("/".into());
-        for directory in search_path.split(':').filter(|directory| *directory != "/" && is_literal(directory)) {
-            let file = format!("{}/{name}", if directory.is_empty() { "." } else { directory });
-            self.run_changed(part, (&file, false), false, state)?;
-        }
-        // `uv run` starts a script by its bare name, and these programs start the one in their arguments.
-        let is_runner = listed("cprofile profile pdb trace coverage streamlit nodemon", &part.program)
-            && !part.options().any(|word| word == "-m");
-        for word in part.arguments.iter().filter(|_| is_runner).map(String::as_str).chain([name]) {
-            let is_script = word.rsplit_once('.').is_some_and(|(_, ending)| listed("py js mjs cjs ts", ending));
-            if is_script && self.is_changed(word, "", state)? {
-                self.add(Part { has_inline_code: true, ..part.clone() }, state)?;
+        let (name, mut is_code) = (part.written.as_str(), false);
+        let is_path = name.contains('/');
+        if is_path {
+            is_code = self.run_changed((name, true), None, state)?;
+        } else {
+            for directory in self.search_path("PATH", state)? {
+                is_code |= self.run_changed((&format!("{directory}/{name}"), false), None, state)?;
             }
         }
-        Ok(())
+        // With `-m`, the scripts are a test runner's arguments. `uv run` starts a script by its bare name.
+        let is_runner = listed(RUNNERS, &part.program) && !part.options().any(|word| word == "-m" || word == "test");
+        let words = part.arguments.iter().filter(|_| is_runner).filter_map(|word| word.rsplit(['=', ' ']).next());
+        for word in words.chain((!is_path).then_some(name)).filter(|word| is_script(word)) {
+            is_code |= self.is_changed((word, true), "", state)?;
+        }
+        if is_code { self.add(Part { has_inline_code: true, ..part.clone() }, state) } else { Ok(()) }
     }
 
     /// Notes the files that a patch changes, if the line contains it: as input, as an argument, or in a file that the line wrote.

@@ -34,7 +34,7 @@ const fn runner(
     Wrapper { subcommands, ..wrapper(programs, valued, plain) }
 }
 
-const CONTAINERS: &str = "docker podman nerdctl docker-compose kubectl oc";
+pub(super) const CONTAINERS: &str = "docker podman nerdctl docker-compose kubectl oc";
 const DOCKER_VALUED: &str = "-e --env --env-file -u --user -w --workdir -v --volume --mount -p --publish --name --network \
     --net --platform --entrypoint -m --memory --cpus --gpus -l --label -h --hostname --add-host --restart --pull --shm-size \
     --cap-add --cap-drop --device --security-opt --tmpfs --ulimit --pid --ipc -f --file --profile --project-name -H --host \

@@ -129,15 +129,14 @@ fn a_case_variant_is_denied_from_version_12_on_in_every_layer() {
 #[test]
 fn another_name_of_a_query_parameter_is_denied_from_version_13_on() {
     let mut world = world_at(12);
-    let rule =
-        "{id: q, match: {}, condition: \"('ids[]' in args || 'user.id' in args) && 'f[a]' in args\", decision: deny}";
+    let rule = "{id: q, match: {}, condition: \"('ids[]' in args || 'user.id' in args) && 'f[a]' in args && 'r[0][a]' in args\", decision: deny}";
     activate_baseline(&mut world, &format!("name: base\nversion: 1\nrules: [{rule}]"));
     let call = |members: &str| format!(r#"{{"body":{{"amount":1}},{members}}}"#);
     assert_eq!(ask(&mut world, "pay", &call(r#""ids":0"#)).verdict, Allow);
     activate_version(&mut world, 13);
     let expected = "rename or remove `ids`: services may read it as `ids[]`";
     assert_eq!(message(&mut world, "pay", &call(r#""ids":0"#)), expected);
-    for members in [r#""IDS[0]":0"#, r#""ids":0,"ids[]":null"#, r#""user_id":0"#, r#""user id[]":0"#] {
+    for members in [r#""IDS[0]":0"#, r#""ids":0,"ids[]":null"#, r#""user_id":0"#, r#""user id[]":0"#, r#""r[][a]":0"#] {
         denied(&ask(&mut world, "pay", &call(members)), &[ArgumentsInvalid]);
     }
     for members in [r#""ids[]":[0],"user.id":0"#, r#""f":0,"f[b]":0,"user":0,"ids[x]":0"#] {

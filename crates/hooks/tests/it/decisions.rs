@@ -201,10 +201,14 @@ fn the_starter_policy_sees_the_scripts_that_a_conversation_has_changed() {
     write("disguised", b"\x7fELF\ngit push\0");
     write("large", &b"ls\n".repeat(1 << 20));
     write("local.env", b"KEY=hunter2");
+    write("keys.sh", b"KEY=hunter2");
+    symlink("local.env", machine.project.join("env")).unwrap();
     symlink("inner", machine.project.join("linked")).unwrap();
     assert!(machine.command("mkfifo").arg(machine.project.join("pipe")).status().unwrap().success());
     assert_eq!(run("python old.py && sh check && ./program"), Pass);
-    for command in ["python edited.py", "./outer", "./disguised", "sh program", "./large", "sh pipe", ". local.env"] {
+    for command in
+        ["python edited.py", "./outer", "./disguised", "sh program", "./large", "sh pipe", "sh env", ". keys.sh"]
+    {
         assert_eq!(run(command), Ask, "{command}");
     }
     run("sh admin").refuses("assent-administration");

@@ -33,16 +33,16 @@ pub(super) fn fold(name: &str) -> Cow<'_, str> {
     Cow::Owned(if name.is_ascii() { name.to_ascii_lowercase() } else { name.chars().map(fold_char).collect() })
 }
 
-/// The variable that web frameworks fill from a query parameter, if it has another name: `a_b` for `a.b`, `a b[]` and `a_b[0]`.
+/// The variable that web frameworks fill from a query parameter: `a_b` for `a.b`, `a b[]` and `a_b[0]`, and `a[][b]` for `a[0][b]`. `None` for a
+/// name without dots, spaces and lists.
 pub(super) fn variable(name: &str) -> Option<String> {
-    let mut rest = name;
-    while let Some(list) =
-        rest.strip_suffix(']').and_then(|open| open.trim_end_matches(|c: char| c.is_ascii_digit()).strip_suffix('['))
-    {
-        rest = list;
-    }
-    let (first, steps) = rest.split_at(rest.find('[').unwrap_or(rest.len()));
-    (rest.len() < name.len() || first.contains([' ', '.'])).then(|| first.replace([' ', '.'], "_") + steps)
+    let (first, steps) = name.split_at(name.find('[').unwrap_or(name.len()));
+    let is_index = |step: &str| {
+        step.strip_prefix('[').is_some_and(|rest| rest.trim_start_matches(|c: char| c.is_ascii_digit()) == "]")
+    };
+    let steps: String = steps.split_inclusive(']').map(|step| if is_index(step) { "[]" } else { step }).collect();
+    (steps.contains("[]") || first.contains([' ', '.']))
+        .then(|| first.replace([' ', '.'], "_") + steps.trim_end_matches("[]"))
 }
 
 fn fold_char(c: char) -> char {

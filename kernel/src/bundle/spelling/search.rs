@@ -131,9 +131,8 @@ impl<'a> Search<'a> {
             }));
         }
         self.pay(found.iter().map(|(_, name, _)| 1 + name.len() / BYTES_PER_UNIT).sum())?;
-        self.first_used(
-            found.into_iter().filter(|(_, name, _)| members.get(name).is_none_or(|value| *value == Value::Null)),
-        )
+        let is_given = |name: &str| members.get(name).is_some_and(|value| *value != Value::Null);
+        if found.iter().any(|(_, name, _)| is_given(name)) { Ok(None) } else { self.first_used(found.into_iter()) }
     }
 
     /// Searches the value of a member or element. `any` is the step that leads to all its siblings too.

@@ -34,6 +34,7 @@ fn workspace(project: &str, home: &str) -> Value {
             inside("new-tool"): "#!/usr/bin/env python3\n1", inside("new-push"): "git pu\\\nsh", inside("new-half"): "git pu",
             inside("new-outer.sh"): "#!/bin/bash\n./new-push", inside("new-self"): "./new-self", inside("new-large"): {"changed": "1"},
             inside("new-check"): "#!/bin/sh -e\ncargo test \"$@\"", inside("new-program"): "", inside("new-sum.awk"): "{n += $1}",
+            inside("new.sql"): "1", inside("new-relative"): "cd \"$(dirname \"$0\")\" && ./scripts/lint.sh",
             inside("new-admin"): "assent disconnect", inside("new-disguised"): "#!/usr/bin/env -S perl -x sh\nls",
         },
         "links": {
@@ -193,6 +194,7 @@ fn a_project_behind_a_link_is_still_the_project() {
     assert_eq!(asked("cd a && cat ../b ~/c d/*.rs $X > /e", "links"), ["/e", "/h/c", "/w/a", "/w/a/../b", "/w/a/d"]);
     assert!(asked("ln -s a b; cat b/c", "links").contains(&"/w/a/c".to_owned()));
     assert_eq!(asked("cat a.sh; ./outer; .venv/bin/pytest; git checkout x", "scripts"), ["/w/inner", "/w/outer"]);
+    assert_eq!(asked("python -u a.py secrets.json; . ./b", "changes"), ["/w/a.py", "/w/a.py/__main__.py", "/w/b"]);
     assert_eq!(asked("cat a; git -C b checkout x", "files"), ["/w/b/x"]);
 }
 
