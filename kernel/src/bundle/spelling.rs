@@ -4,7 +4,7 @@
 //! layer keeps its names in a graph that mirrors the nesting of the arguments. A bundle's graph is shared by all its tools: an edge lists the scopes
 //! of the rules that use it, and these are only evaluated when two spellings conflict.
 //!
-//! Web frameworks also read `ids` as `ids[]` and `user_id` as `user.id`. Only a policy for query parameters has such names.
+//! Web frameworks also read `ids` as `ids[]` and `user_id` or `user[id]` as `user.id`. Only a policy for query parameters has such names.
 
 mod fold;
 mod search;

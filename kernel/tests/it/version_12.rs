@@ -136,7 +136,15 @@ fn another_name_of_a_query_parameter_is_denied_from_version_13_on() {
     activate_version(&mut world, 13);
     let expected = "rename or remove `ids`: services may read it as `ids[]`";
     assert_eq!(message(&mut world, "pay", &call(r#""ids":0"#)), expected);
-    for members in [r#""IDS[0]":0"#, r#""ids":0,"ids[]":null"#, r#""user_id":0"#, r#""user id[]":0"#, r#""r[][a]":0"#] {
+    for members in [
+        r#""IDS[0]":0"#,
+        r#""ids":0,"ids[]":null"#,
+        r#""user_id":0"#,
+        r#""user id[]":0"#,
+        r#""r[][a]":0"#,
+        r#""user[id]":0"#,
+        r#""f.a":0"#,
+    ] {
         denied(&ask(&mut world, "pay", &call(members)), &[ArgumentsInvalid]);
     }
     for members in [r#""ids[]":[0],"user.id":0"#, r#""f":0,"f[b]":0,"user":0,"ids[x]":0"#] {

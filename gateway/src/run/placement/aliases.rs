@@ -35,6 +35,12 @@ pub struct Aliases {
 
 /// The names that may be the same variable as this one, or contain it.
 fn other_names(name: &str) -> impl Iterator<Item = String> {
+    // Some frameworks read `a.b` as `a[b]`.
+    let dotted = name.split_once('.').filter(|(first, _)| !first.contains('[')).map(|(first, _)| first.to_owned());
+    bracketed_names(name).chain(dotted)
+}
+
+fn bracketed_names(name: &str) -> impl Iterator<Item = String> {
     let (first, steps) = name.split_at(name.find('[').unwrap_or(name.len()));
     let starts = steps.match_indices('[').filter_map(|(at, _)| steps.get(..at)).chain([steps]);
     let unnumbered = steps.split_inclusive(']').map(|step| match step.trim_matches(['[', ']']).parse::<u64>() {
@@ -159,9 +165,9 @@ mod tests {
     fn a_name_has_the_others_that_frameworks_give_it() {
         for (name, others) in [
             ("a[]", "a"),
-            ("a.b c", "a_b_c"),
+            ("a.b c", "a a_b_c"),
             ("a[b]", "a a[] a[b][]"),
-            ("a.b[]", "a.b a_b a_b[]"),
+            ("a.b[]", "a a.b a_b a_b[]"),
             ("a[0][b]", "a a[0] a[0][] a[0][b][] a[] a[][b]"),
         ] {
             assert_eq!(Vec::from_iter(other_names(name).collect::<BTreeSet<_>>()).join(" "), others);

@@ -27,12 +27,21 @@ pub fn argument_header(name: &str) -> Result<HeaderName, String> {
     name.parse().map_err(|_| format!("{name:?} is not a valid header name"))
 }
 
-/// The variable that a parameter sets, and the members below it. Frameworks ignore case and read `a[]` as `a`, and PHP reads `a.b` as `a_b`.
+/// The variable that a parameter sets, and the members below it. Frameworks ignore case and read `a[]` and `a.0` as `a`, and PHP reads `a.b` as `a_b`.
 fn variable(name: &str) -> Vec<String> {
     let name = fold(name);
     let mut steps = name.split(['[', ']']).filter(|step| !step.is_empty());
-    let first = steps.next().unwrap_or_default().trim_start().replace([' ', '.'], "_");
-    std::iter::once(first).chain(steps.map(str::to_owned)).collect()
+    let first = steps.next().unwrap_or_default().trim_start();
+    let is_index = |at: &usize| first.get(at + 1..).is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_digit()));
+    let (list, items) =
+        first.split_at(first.match_indices('.').map(|(at, _)| at).find(is_index).unwrap_or(first.len()));
+    let below = items.split('.').skip(1).chain(steps).map(str::to_owned);
+    std::iter::once(list.replace([' ', '.'], "_")).chain(below).collect()
+}
+
+/// The same as one name, because some frameworks read `a.b` as `a[b]`. `a` and `a.b` can still be separate parameters.
+fn flat(steps: &[String]) -> Vec<String> {
+    vec![String::new(), steps.join("_")]
 }
 
 /// Checks that a name in a query or form is `a`, `a[]`, `a[b][c]` or the like. Frameworks repair other names, each in its own way.
@@ -54,7 +63,8 @@ pub struct Variables(BTreeMap<Vec<String>, String>);
 impl Variables {
     /// Adds a parameter. `origin` completes "is already set by".
     pub fn reserve(&mut self, name: &str, origin: String) {
-        self.0.insert(variable(name), origin);
+        let steps = variable(name);
+        self.0.extend([(flat(&steps), origin.clone()), (steps, origin)]);
     }
 
     /// Checks that a parameter would not replace, extend or be part of another, and would not replace the method.
@@ -65,7 +75,7 @@ impl Variables {
         }
         let above = (1..steps.len()).find_map(|length| self.0.get(steps.get(..length)?));
         let below = self.0.range(steps.clone()..).next().filter(|(other, _)| other.starts_with(&steps));
-        match above.or(below.map(|(_, origin)| origin)) {
+        match above.or(below.map(|(_, origin)| origin)).or(self.0.get(&flat(&steps))) {
             Some(origin) => Err(format!("the parameter {name} is already set by {origin}")),
             None => Ok(()),
         }

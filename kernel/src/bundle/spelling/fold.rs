@@ -33,16 +33,11 @@ pub(super) fn fold(name: &str) -> Cow<'_, str> {
     Cow::Owned(if name.is_ascii() { name.to_ascii_lowercase() } else { name.chars().map(fold_char).collect() })
 }
 
-/// The variable that web frameworks fill from a query parameter: `a_b` for `a.b`, `a b[]` and `a_b[0]`, and `a[][b]` for `a[0][b]`. `None` for a
-/// name without dots, spaces and lists.
+/// What all names share from which some web framework fills one variable: `a_b` for `a.b`, `a b`, `a[b]` and `a[0][b][]`. `None` for a plain name.
 pub(super) fn variable(name: &str) -> Option<String> {
-    let (first, steps) = name.split_at(name.find('[').unwrap_or(name.len()));
-    let is_index = |step: &str| {
-        step.strip_prefix('[').is_some_and(|rest| rest.trim_start_matches(|c: char| c.is_ascii_digit()) == "]")
-    };
-    let steps: String = steps.split_inclusive(']').map(|step| if is_index(step) { "[]" } else { step }).collect();
-    (steps.contains("[]") || first.contains([' ', '.']))
-        .then(|| first.replace([' ', '.'], "_") + steps.trim_end_matches("[]"))
+    let is_index = |step: &str| step.trim_start_matches(|c: char| c.is_ascii_digit()) == "]";
+    let steps = name.split('[').filter(|step| !is_index(step)).map(|step| step.trim_end_matches(']'));
+    name.contains(['[', '.', ' ']).then(|| steps.collect::<Vec<_>>().join("_").replace(['.', ' '], "_"))
 }
 
 fn fold_char(c: char) -> char {
