@@ -59,11 +59,7 @@ impl Analysis<'_> {
         if let Some((module, tail)) = python_module(arguments).filter(|_| is_python) {
             own.arguments.truncate(arguments.len() - tail.len());
             own.operands = operands(name, &own.arguments);
-            for directory in self.search_path("PYTHONPATH", state)?.into_iter().chain([".".to_owned()]) {
-                let file = format!("{directory}/{}", module.replace('.', "/"));
-                own.has_inline_code |= self.is_changed((&format!("{file}.py"), false), "", state)?
-                    || self.is_changed((&format!("{file}/__main__.py"), false), "", state)?;
-            }
+            own.has_inline_code = self.is_module_changed(module, state)?;
             self.add(own, state)?;
             let command = [&[module.to_owned()], tail].concat();
             return self.through(name, |this| this.command(&command, state.clone())).map(|_| true);
@@ -92,7 +88,7 @@ impl Analysis<'_> {
         // Tests and syntax checks are not scripts.
         let checks = [("node", "--test --check -c"), ("tsx", "--test"), ("php", "-l"), ("ruby", "-c")];
         let only_checks = checks.iter().any(|(name, flags)| *name == family && options.has(flags));
-        let may_follow = may_be_value || script.is_some_and(|word| listed("run watch serve", word));
+        let may_follow = may_be_value || script.is_some_and(|word| listed("run watch serve inspect", word));
         let words = rest.iter().map(String::as_str).filter(|word| !word.starts_with('-'));
         let count = if may_follow { words.clone().position(is_script).map_or(usize::MAX, |at| at + 1) } else { 1 };
         for name in words

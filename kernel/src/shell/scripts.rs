@@ -5,7 +5,7 @@ use std::rc::Rc;
 use super::flow::{Analysis, State};
 use super::interpreters::SHELLS;
 use super::syntax::Parsed;
-use super::text::{STAR, TEXT, WORDS, base_name, is_literal, is_mark, listed, overlap};
+use super::text::{ONE, STAR, base_name, is_literal, is_mark, listed, overlap};
 use super::workspace::WRITE;
 use super::wrappers::CONTAINERS;
 use super::{Access, Part};
@@ -16,8 +16,8 @@ const NO_SCRIPT_WRITERS: &str = "cc c++ gcc g++ clang clang++ rustc cargo go swi
 const INSTALLED: &str = "node_modules .venv venv";
 
 /// Programs other than interpreters that run the scripts in their arguments.
-const RUNNERS: &str =
-    "cprofile profile pdb trace coverage streamlit torchrun accelerate nodemon pm2 mix psql sqlite3 duckdb mongosh";
+const RUNNERS: &str = "cprofile profile pdb trace runpy coverage kernprof pyinstrument scalene memray viztracer \
+    streamlit torchrun accelerate nodemon pm2 mix psql sqlite3 duckdb mongosh";
 
 /// Whether a name has the ending of a script for another interpreter than a shell.
 pub(super) fn is_script(name: &str) -> bool {
@@ -74,11 +74,16 @@ impl Analysis<'_> {
     fn script_paths(&mut self, script: &str, state: &State) -> Parsed<Vec<String>> {
         let is_in_container = self.through.iter().any(|wrapper| listed(CONTAINERS, wrapper));
         let root = self.workspace.project.as_ref().unwrap_or(&self.workspace.cwd);
-        let locate =
-            |path: String| match path.strip_prefix([TEXT, WORDS]).filter(|rest| is_literal(rest) && is_literal(root)) {
-                Some(rest) if is_in_container || rest.starts_with("/bin/") => format!("{root}{rest}"),
-                _ => path,
-            };
+        let locate = |path: String| match path
+            .rsplit_once(is_mark)
+            .map(|(_, rest)| rest)
+            .filter(|rest| rest.starts_with('/') && is_literal(root))
+        {
+            Some(rest) if (is_in_container || rest.starts_with("/bin/")) && !path.contains([STAR, ONE]) => {
+                format!("{root}{rest}")
+            }
+            _ => path,
+        };
         Ok(self.resolve(script, state)?.into_iter().map(locate).collect())
     }
 
@@ -153,7 +158,7 @@ impl Analysis<'_> {
     }
 
     /// The known directories in a search path that the line sets.
-    pub(super) fn search_path(&mut self, variable: &str, state: &State) -> Parsed<Vec<String>> {
+    fn search_path(&mut self, variable: &str, state: &State) -> Parsed<Vec<String>> {
         let Some(value) = state.variables.get(variable) else { return Ok(Vec::new()) };
         self.spend(value.len())?;
         Ok(value
@@ -161,6 +166,18 @@ impl Analysis<'_> {
             .filter(|entry| is_literal(entry))
             .map(|entry| if entry.is_empty() { "." } else { entry }.to_owned())
             .collect())
+    }
+
+    /// Whether the caller has changed the file that `python -m` runs.
+    pub(super) fn is_module_changed(&mut self, module: &str, state: &State) -> Parsed<bool> {
+        let mut is_changed = false;
+        for directory in self.search_path("PYTHONPATH", state)?.into_iter().chain([".", "src"].map(str::to_owned)) {
+            for ending in [".py", "/__main__.py"] {
+                is_changed |=
+                    self.is_changed((&format!("{directory}/{}{ending}", module.replace('.', "/")), false), "", state)?;
+            }
+        }
+        Ok(is_changed)
     }
 
     /// Visits the changed scripts that a program's name may stand for, and those that it starts.
@@ -174,8 +191,14 @@ impl Analysis<'_> {
                 is_code |= self.run_changed((&format!("{directory}/{name}"), false), None, state)?;
             }
         }
-        // With `-m`, the scripts are a test runner's arguments. `uv run` starts a script by its bare name.
-        let is_runner = listed(RUNNERS, &part.program) && !part.options().any(|word| word == "-m" || word == "test");
+        let mut is_runner = listed(RUNNERS, &part.program) && !part.options().any(|word| word == "test");
+        let mut after_option = part.options().skip_while(|word| *word != "-m" && part.program != "runpy");
+        if let Some(module) = after_option.find(|word| is_runner && *word != "-m") {
+            // The scripts after a module are its arguments.
+            is_code |= self.is_module_changed(module, state)?;
+            is_runner = false;
+        }
+        // `uv run` starts a script by its bare name.
         let words = part.arguments.iter().filter(|_| is_runner).filter_map(|word| word.rsplit(['=', ' ']).next());
         for word in words.chain((!is_path).then_some(name)).filter(|word| is_script(word)) {
             is_code |= self.is_changed((word, true), "", state)?;

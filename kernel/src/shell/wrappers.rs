@@ -186,6 +186,9 @@ impl Analysis<'_> {
         for directory in options.values(wrapper.directory) {
             self.enter(directory, &mut inner)?;
         }
+        for (option, value) in options.flags.iter().filter(|(option, _)| !listed(wrapper.directory, option)) {
+            self.enter_package(name, (option, value.unwrap_or_default()), &mut inner)?;
+        }
         if listed(CONTAINERS, name) || name == "chroot" {
             inner.move_to(vec![TEXT.into()]);
         }
@@ -275,6 +278,7 @@ impl Analysis<'_> {
                 }
                 stdin = Stdin::Inherited;
             }
+            "uv" if options.has("-m --module") => _ = command.splice(..0, ["python", "-m"].map(str::to_owned)),
             "uv" if command.first().is_some_and(|word| word == "-") => command.insert(0, "python".to_owned()),
             _ if listed(CONTAINERS, name) => {
                 command.splice(..0, options.values("--entrypoint").into_iter().map(str::to_owned));

@@ -234,6 +234,24 @@ fn a_long_conversation_is_never_restricted_and_replays() {
     crate::version_5::replays(&world);
 }
 
+/// Its ledger is the vector `command-lines-13`, which freezes the parser and its tables.
+#[test]
+fn every_spelling_is_decided_in_a_ledger_and_replays() {
+    let mut world = crate::runaways::world_at(13, "");
+    activate_source(
+        &mut world,
+        &source().replace("decision: escalate\n    approval: {keyboard: true}", "decision: deny"),
+    );
+    for (file, verdict) in
+        [("allowed.txt", Verdict::Allow), ("asked.txt", Verdict::Deny), ("denied.txt", Verdict::Deny)]
+    {
+        for (_, line) in lines(file) {
+            assert_eq!(ask(&mut world, "shell", &shell(&line).to_string()).effective, verdict, "{line}");
+        }
+    }
+    crate::version_5::replays(&world);
+}
+
 /// For `tests/shell-parser`: decides each `command` in a file of JSON lines, with its `cwd` as the project.
 #[test]
 #[ignore = "needs ASSENT_SHELL_INPUT and ASSENT_SHELL_OUTPUT"]
