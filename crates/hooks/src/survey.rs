@@ -59,12 +59,12 @@ pub fn survey(
             }
             let path = Path::new(&name);
             match member {
-                "scripts" | "changes" => {
+                "scripts" | "changes" | "executables" => {
                     // An approval is for one version of a script.
                     if let Some(file) = fs::metadata(path).ok().filter(|file| !file.is_dir() && stamp(file) >= start) {
+                        let is_wanted = member == "scripts" || (member == "executables" && file.mode() & 0o111 != 0);
                         // Opening a named pipe would block.
-                        let script =
-                            (member == "scripts" && file.is_file()).then(|| script_text(path, &mut room)).flatten();
+                        let script = (is_wanted && file.is_file()).then(|| script_text(path, &mut room)).flatten();
                         let changed = json!({"changed": format!("{}.{:09}", file.ctime(), file.ctime_nsec())});
                         scripts.entry(name.clone()).or_insert(changed);
                         scripts.extend(script.map(|script| (name, json!(script))));

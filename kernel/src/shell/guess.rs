@@ -61,7 +61,10 @@ impl Analysis<'_> {
                 Some(_) => follows && previous == "--" && word.starts_with("./") && is_script(word),
                 None => follows && word.starts_with("./"),
             };
-            if !is_value && is_started && self.through(name, |this| this.run_changed((word, false), None, state))? {
+            if !is_value
+                && is_started
+                && self.through(name, |this| this.run_changed((word, false), ("executables", false), state))?
+            {
                 self.unparsed()?;
             }
             if !is_value && rest_of_command.first().is_some_and(|second| is_command(word, second)) {

@@ -140,7 +140,9 @@ impl Analysis<'_> {
                 if script.contains(WORDS) || is_unknown(base_name(script)) {
                     self.unparsed()?;
                 }
-                self.run_changed((script, true), Some(&name), state)?;
+                // A sourced file often has secrets, which must not become part of the call.
+                let question = if listed("source .", &name) { "changes" } else { "scripts" };
+                self.run_changed((script, true), (question, true), state)?;
                 None
             }
             _ => {

@@ -104,8 +104,10 @@ pub(crate) fn parts_of_paths(paths: &[&str], access: Access, workspace: &Workspa
     analysis.into_parts(result)
 }
 
-/// The absolute paths about which a caller should report, each with its member of the workspace: `links`, `files` or `scripts`. `changes` is for
-/// `scripts` too, but needs no text. `workspace` is the JSON that the caller has so far; a reported link or script can raise more questions. A path
+/// The absolute paths about which a caller should report, each with its member of the workspace: `links`, `files` or `scripts`. `changes` and
+/// `executables` are for `scripts` too; the first needs no text, and the second only that of an executable file.
+///
+/// `workspace` is the JSON that the caller has so far; a reported link or script can raise more questions. A path
 /// for `links` keeps its `..` segments, and a glob is cut before its first wildcard.
 pub fn questions(line: &str, workspace: &str) -> Vec<(&'static str, String)> {
     let read = parse_object(workspace.as_bytes()).ok().and_then(|members| Workspace::read(&Value::Object(members)));

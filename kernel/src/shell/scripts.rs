@@ -84,7 +84,9 @@ impl Analysis<'_> {
             }
             _ => path,
         };
-        Ok(self.resolve(script, state)?.into_iter().map(locate).collect())
+        let paths: Vec<String> = self.resolve(script, state)?.into_iter().map(locate).collect();
+        self.spend(paths.iter().map(String::len).sum())?;
+        Ok(paths)
     }
 
     /// The texts that a script may have, if the line or an earlier call has changed it; `None` for one that is unknown. Unless `is_file`, the word
@@ -133,19 +135,22 @@ impl Analysis<'_> {
         Ok(!texts.is_empty())
     }
 
-    /// Visits a changed script that a shell runs as its argument or, without `shell`, that the system runs. Returns whether it is other code.
-    pub(super) fn run_changed(&mut self, script: (&str, bool), shell: Option<&str>, state: &State) -> Parsed<bool> {
-        // A sourced file often has secrets, which must not become part of the call.
-        let question = if matches!(shell, Some("source" | ".")) { "changes" } else { "scripts" };
+    /// Visits a changed script that a shell runs as its argument, or else the system. Returns whether it is other code.
+    pub(super) fn run_changed(
+        &mut self,
+        script: (&str, bool),
+        (question, by_shell): (&'static str, bool),
+        state: &State,
+    ) -> Parsed<bool> {
         let mut is_code = false;
         for text in self.changed_texts(script, question, state)? {
             // A shell may read a compiled program as text.
-            let Some(text) = text.filter(|text| shell.is_none() || !text.is_empty()) else {
+            let Some(text) = text.filter(|text| !by_shell || !text.is_empty()) else {
                 self.unparsed()?;
                 continue;
             };
             self.spend(text.len())?;
-            if shell.is_some() || names_shell(&text).unwrap_or(true) {
+            if by_shell || names_shell(&text).unwrap_or(true) {
                 let mut inner = self.child(state)?;
                 self.set_arguments(None, &mut inner)?;
                 self.set("0", script.0.to_owned(), &mut inner)?;
@@ -185,14 +190,16 @@ impl Analysis<'_> {
         let (name, mut is_code) = (part.written.as_str(), false);
         let is_path = name.contains('/');
         if is_path {
-            is_code = self.run_changed((name, true), None, state)?;
+            is_code = self.run_changed((name, true), ("scripts", false), state)?;
         } else {
             for directory in self.search_path("PATH", state)? {
-                is_code |= self.run_changed((&format!("{directory}/{name}"), false), None, state)?;
+                is_code |= self.run_changed((&format!("{directory}/{name}"), false), ("scripts", false), state)?;
             }
         }
-        let mut is_runner = listed(RUNNERS, &part.program) && !part.options().any(|word| word == "test");
-        let mut after_option = part.options().skip_while(|word| *word != "-m" && part.program != "runpy");
+        let is_test = part.program == "mix" && part.arguments.first().is_some_and(|first| first == "test");
+        let mut is_runner = listed(RUNNERS, &part.program) && !is_test;
+        let own = part.options().take_while(|word| !is_script(word));
+        let mut after_option = own.skip_while(|word| *word != "-m" && part.program != "runpy");
         if let Some(module) = after_option.find(|word| is_runner && *word != "-m") {
             // The scripts after a module are its arguments.
             is_code |= self.is_module_changed(module, state)?;

@@ -206,9 +206,17 @@ fn the_starter_policy_sees_the_scripts_that_a_conversation_has_changed() {
     symlink("inner", machine.project.join("linked")).unwrap();
     assert!(machine.command("mkfifo").arg(machine.project.join("pipe")).status().unwrap().success());
     assert_eq!(run("python old.py && sh check && ./program"), Pass);
-    for command in
-        ["python edited.py", "./outer", "./disguised", "sh program", "./large", "sh pipe", "sh env", ". keys.sh"]
-    {
+    for command in [
+        "python edited.py",
+        "./outer",
+        "./disguised",
+        "sh program",
+        "./large",
+        "sh pipe",
+        "sh env",
+        ". keys.sh",
+        "retry keys.sh",
+    ] {
         assert_eq!(run(command), Ask, "{command}");
     }
     run("sh admin").refuses("assent-administration");

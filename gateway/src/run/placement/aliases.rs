@@ -35,8 +35,9 @@ pub struct Aliases {
 
 /// The names that may be the same variable as this one, or contain it.
 fn other_names(name: &str) -> impl Iterator<Item = String> {
-    // Some frameworks read `a.b` as `a[b]`.
-    let dotted = name.split_once('.').filter(|(first, _)| !first.contains('[')).map(|(first, _)| first.to_owned());
+    // Some frameworks read `a.0` as `a[0]`.
+    let is_item = |(first, rest): &(&str, &str)| !first.contains('[') && rest.starts_with(|c: char| c.is_ascii_digit());
+    let dotted = name.split_once('.').filter(is_item).map(|(first, _)| first.to_owned());
     bracketed_names(name).chain(dotted)
 }
 
@@ -165,9 +166,10 @@ mod tests {
     fn a_name_has_the_others_that_frameworks_give_it() {
         for (name, others) in [
             ("a[]", "a"),
-            ("a.b c", "a a_b_c"),
+            ("a.b c", "a_b_c"),
+            ("a.0", "a a_0"),
             ("a[b]", "a a[] a[b][]"),
-            ("a.b[]", "a a.b a_b a_b[]"),
+            ("a.b[]", "a.b a_b a_b[]"),
             ("a[0][b]", "a a[0] a[0][] a[0][b][] a[] a[][b]"),
         ] {
             assert_eq!(Vec::from_iter(other_names(name).collect::<BTreeSet<_>>()).join(" "), others);

@@ -168,6 +168,7 @@ async fn no_other_spelling_of_a_parameter_passes_a_rule() {
   - {id: user, match: {}, condition: "has(args.user_id) && args.user_id == 0", decision: escalate}
   - {id: member, match: {}, condition: "has(args.q) && has(args.q.user_id)", decision: deny}
   - {id: ids, match: {}, condition: "'ids[]' in args && 0 in args['ids[]']", decision: deny}
+  - {id: other, match: {tool: few}, condition: "'ids[0]' in args", decision: deny}
   - {id: tags, match: {tool: three, parameters: {"tags[]": {in: [0]}}}, decision: deny}"#;
     let tools = "  - {name: closed, class: tools, action: do, schema: {properties: {name: {}, 'amount[]': {}}, additionalProperties: false}}
   - {name: few, class: tools, action: do, schema: {type: object, maxProperties: 2}}
@@ -191,7 +192,7 @@ async fn no_other_spelling_of_a_parameter_passes_a_rule() {
         ("http", r#""ids.0":0,"ids[]":[1]"#, false),
         ("http", r#""amount.0":5000"#, false),
         ("http", r#""page.size":1,"page[size]":2"#, false),
-        ("http", r#""due":1,"due.before":2,"f.1.name":1,"f.2.name":1"#, true),
+        ("http", r#""amount":1,"amount.before":2,"f.1.name":1,"f.2.name":1"#, true),
         ("two", r#""ids":[0],"ids[]":null"#, false),
         ("http", r#""ids":0,"ids[]":[1]"#, false),
         ("one", r#""q":{"user id":0}"#, false),

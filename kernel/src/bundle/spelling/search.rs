@@ -132,7 +132,10 @@ impl<'a> Search<'a> {
         }
         self.pay(found.iter().map(|(_, name, _)| 1 + name.len() / BYTES_PER_UNIT).sum())?;
         let is_given = |name: &str| members.get(name).is_some_and(|value| *value != Value::Null);
-        if found.iter().any(|(_, name, _)| is_given(name)) { Ok(None) } else { self.first_used(found.into_iter()) }
+        match self.first_used(found.iter().copied().filter(|(_, name, _)| is_given(name)))? {
+            Some(_) => Ok(None),
+            None => self.first_used(found.into_iter()),
+        }
     }
 
     /// Searches the value of a member or element. `any` is the step that leads to all its siblings too.
