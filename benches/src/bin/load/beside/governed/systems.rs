@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use assent_testkit::binaries::Binaries;
 use assent_testkit::cluster::Cluster;
@@ -16,6 +17,9 @@ use crate::beside::postgres::Postgres;
 use crate::drive;
 use crate::options::Options;
 use crate::subject::{Subject, System};
+
+/// Longer than a gateway drains its calls.
+const GATEWAY_EXIT_MAX: Duration = Duration::from_secs(35);
 
 pub struct Systems {
     gateways: Vec<Process>,
@@ -105,7 +109,10 @@ impl Systems {
     }
 
     pub async fn stop(mut self) -> Result<()> {
-        self.gateways.clear();
+        // An instrumented gateway writes its profile when it exits, so it must not be killed.
+        for gateway in &mut self.gateways {
+            gateway.terminate(GATEWAY_EXIT_MAX).await?;
+        }
         if let Some(postgres) = self.postgres {
             postgres.stop().await?;
         }
