@@ -65,6 +65,8 @@ EDITS = {
         Edit("added optional parameter", TYPESCRIPT, "Status(approvalId: string", "Status(approvalId: string, x?: 1"),
     ],
     "rust": [
+        Edit("a version that permits breaking changes", "Cargo.toml", '"0.1.0"', '"0.2.0"'),
+        Edit("the same in the lock file", "Cargo.lock", '"0.1.0"', '"0.2.0"'),
         Edit(
             "removed function", "src/lib.rs", "pub fn gone() {}", "pub fn added() {}", "function assent_verifier::gone"
         ),
