@@ -3,7 +3,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup build programs release packages verifier-page image docs demo check test test-all test-programs test-s3 test-keys test-siem chaos kube-test
+.PHONY: help setup build programs release dist packages verifier-page image docs demo check test test-all test-programs test-s3 test-keys test-siem chaos kube-test
 .PHONY: compat up down lint style clippy bench bench-hook bench-kernel bench-windows
 
 # A toolchain that rustup installed a moment ago is found without a new shell.
@@ -30,7 +30,7 @@ BESIDE := etcd,postgres
 BASE ?= $(shell git merge-base HEAD '@{upstream}' 2>/dev/null || git merge-base HEAD main 2>/dev/null || echo HEAD)
 # How many lines of tests/slow.sh run concurrently.
 JOBS ?= 1
-# The tests compare their kernel with one of this profile. Before a release, give `release`.
+# The tests compare their kernel with one of this profile. `make dist` compares with the shipped build.
 export ASSENT_KERNEL_PROFILE ?= quick-release
 
 help: ## List the targets
@@ -45,10 +45,15 @@ build: setup ## Build all programs
 programs: setup ## Build assentd, assent, assent-verify, assent-gateway and assent-console
 	@$(STEP) "build" cargo build --bins $(DEBUG_PACKAGES)
 
-release: setup ## Build the programs as they are shipped and measured
-	@$(STEP) "release" cargo build --release --bins $(PROGRAMS) -p assent-gateway -p assent-console $(FEATURES)
+release: setup ## Build optimized programs for this machine
+	@ASSENT_COMMIT=$$(git describe --always --dirty --abbrev=8 --exclude='*' || echo unknown) \
+		$(STEP) "release" cargo build --release --bins $(PROGRAMS) -p assent-gateway -p assent-console $(FEATURES)
 
-packages: release ## Make the packages that users install, in target/packages
+dist: setup ## Build a release's packages, in target/dist; needs micromamba, npm and Python's pip
+	@scripts/dist/build.sh "$(CARGO_TARGET_DIR)/dist-build"
+	@$(STEP) "packages" scripts/packages.sh "$(CARGO_TARGET_DIR)/dist" "$(CARGO_TARGET_DIR)/dist-build/bin"
+
+packages: release ## Package the programs of `make release`, in target/packages
 	@$(STEP) "packages" scripts/packages.sh "$(CARGO_TARGET_DIR)/packages" "$(RELEASE)"
 
 verifier-page: ## Build the verifier for a browser, target/packages/assent-verify.html

@@ -4,7 +4,7 @@
     image.py FILE PROGRAMS [NAME]
 
 FILE becomes an OCI archive, which `ctr images import`, `podman load`, `docker load` and `skopeo copy oci-archive:FILE` take. PROGRAMS has
-the programs, built with `make release` on a system whose C library the image is to have. The same programs give the same image.
+the programs, built with `make dist` or `make release`. The image gets this system's C library. The same programs give the same image.
 """
 
 from __future__ import annotations
@@ -15,22 +15,21 @@ import io
 import json
 import platform
 import re
-import subprocess
 import sys
 import tarfile
 from pathlib import Path
 from typing import Any
 
+from materials import documents, output
+from version import checked
+
 PROGRAMS = ("assentd", "assent", "assent-verify", "assent-gateway", "assent-console")
 # The public certificate authorities, for buckets, witnesses and tools behind HTTPS.
 AUTHORITIES = "/etc/ssl/certs/ca-certificates.crt"
+# The licences of the files that come from the build host, where Debian keeps them.
+HOST_NOTICES = [Path("/usr/share/doc", name, "copyright") for name in ("libc6", "ca-certificates")]
 USER = 65532
-ROOT = Path(__file__).resolve().parents[1]
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
-
-
-def said_by(*command: str) -> str:
-    return subprocess.run(command, cwd=ROOT, check=True, capture_output=True, text=True).stdout
 
 
 class Archive:
@@ -65,33 +64,7 @@ class Archive:
 
 def libraries(program: Path) -> set[str]:
     """The shared libraries that a program is linked with, and what loads them."""
-    return set(re.findall(r"(/\S+) \(0x", said_by("ldd", str(program))))
-
-
-def bill_of_materials(version: str, shared: list[str]) -> dict[str, Any]:
-    """All that the programs are made of, as CycloneDX lists it."""
-    packages = [
-        word for name in ("node", "client", "verifier", "gateway", "console") for word in ("-p", f"assent-{name}")
-    ]
-    tree = ["cargo", "tree", "--locked", "--edges", "normal", "--prefix", "none", "--no-dedupe", "--format", "{p}|{l}"]
-    lines = said_by(*tree, *packages, "--features", "assent-verifier/replay").splitlines()
-    components = []
-    for name, number, licence in sorted(
-        set(re.findall(r"^(\S+) v(\S+)[^|\n]*\|(.*)$", "\n".join(lines), re.MULTILINE))
-    ):
-        component = {"type": "library", "name": name, "version": number, "purl": f"pkg:cargo/{name}@{number}"}
-        components.append(
-            {**component, "licenses": [{"expression": licence.replace("/", " OR ")}]} if licence else component
-        )
-    vendored = (ROOT / "console/web/vendor/README.md").read_text()
-    for name, number, licence in sorted(set(re.findall(r"\| (\S+) (\d\S+) \| `\S+` \| (\S+) \|", vendored))):
-        component = {"type": "library", "name": name, "version": number, "purl": f"pkg:npm/{name}@{number}"}
-        components.append({**component, "licenses": [{"expression": licence}]})
-    for path in shared:
-        digest = hashlib.sha256(Path(path).read_bytes()).hexdigest()
-        components.append({"type": "file", "name": path, "hashes": [{"alg": "SHA-256", "content": digest}]})
-    about = {"component": {"type": "container", "name": "assent", "version": version}}
-    return {"bomFormat": "CycloneDX", "specVersion": "1.5", "version": 1, "metadata": about, "components": components}
+    return set(re.findall(r"(/\S+) \(0x", output("ldd", str(program))))
 
 
 def layer(programs: Path, version: str) -> bytes:
@@ -106,9 +79,15 @@ def layer(programs: Path, version: str) -> bytes:
     files.file("etc/group", f"assent:x:{USER}:\n".encode())
     files.file(AUTHORITIES.lstrip("/"), Path(AUTHORITIES).read_bytes())
     files.folder("data", USER)
-    files.file("usr/share/doc/assent/LICENSE", (ROOT / "LICENSE").read_bytes())
-    materials = json.dumps(bill_of_materials(version, [*shared, AUTHORITIES]), indent=1).encode()
-    files.file("usr/share/doc/assent/sbom.cdx.json", materials)
+    texts = documents(programs, version)
+    bill = json.loads(texts["sbom.cdx.json"])
+    for path in [*shared, AUTHORITIES]:
+        digest = hashlib.sha256(Path(path).read_bytes()).hexdigest()
+        bill["components"].append({"type": "file", "name": path, "hashes": [{"alg": "SHA-256", "content": digest}]})
+    for name, text in (texts | {"sbom.cdx.json": json.dumps(bill, indent=1)}).items():
+        files.file(f"usr/share/doc/assent/{name}", text.encode())
+    for notice in filter(Path.exists, HOST_NOTICES):
+        files.file(str(notice).lstrip("/"), notice.read_bytes())
     return files.finished()
 
 
@@ -139,15 +118,15 @@ class Image:
 def main() -> None:
     if len(sys.argv) < 3:
         raise SystemExit(__doc__)
-    [version] = re.findall(r'(?m)^version = "([^"]+)"', (ROOT / "Cargo.toml").read_text())
+    version = checked()
     name = sys.argv[3] if len(sys.argv) > 3 else f"localhost/assent:{version}"
     files = layer(Path(sys.argv[2]).resolve(), version)
-    created = said_by("git", "log", "-1", "--format=%cd", "--date=format-local:%Y-%m-%dT%H:%M:%SZ").strip()
+    created = output("git", "log", "-1", "--format=%cd", "--date=format-local:%Y-%m-%dT%H:%M:%SZ").strip()
     labels = {
         "org.opencontainers.image.title": "assent",
         "org.opencontainers.image.description": "A replicated, tamper-evident decision ledger for fleets of AI agents",
         "org.opencontainers.image.version": version,
-        "org.opencontainers.image.revision": said_by("git", "rev-parse", "HEAD").strip(),
+        "org.opencontainers.image.revision": output("git", "rev-parse", "HEAD").strip(),
         "org.opencontainers.image.licenses": "Apache-2.0",
     }
     image = Image()

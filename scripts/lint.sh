@@ -22,7 +22,7 @@ mkdir -p "$tools"
 pip_install "$tools/venv" "ruff==$RUFF" "mypy==$MYPY"
 files '*.py' | xargs "$tools/venv/bin/ruff" format --no-cache --check
 files '*.py' | xargs "$tools/venv/bin/ruff" check --no-cache
-"$tools/venv/bin/mypy" --config-file= --strict --cache-dir "$tools/mypy" scripts/suites.py scripts/changed-tests.py scripts/version.py scripts/site/*.py
+"$tools/venv/bin/mypy" --config-file= --strict --cache-dir "$tools/mypy" scripts/*.py scripts/site/*.py
 
 scripts/version.py >/dev/null
 

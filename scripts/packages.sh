@@ -1,21 +1,34 @@
 #!/usr/bin/env bash
-# Makes the packages that users install, and tries them:
+# Makes the archive, wheels, npm package, image, chart and verifier page, with their checksums, and tries the SDKs' packages:
 #
-#   packages.sh FOLDER PROGRAMS          makes them in FOLDER; PROGRAMS has the programs, built with `make release`
+#   packages.sh FOLDER PROGRAMS          makes them in FOLDER; PROGRAMS has the programs, built with `make dist` or `make release`
 #   packages.sh FOLDER PROGRAMS --try    also installs each in an empty folder, from its file and from this repository by its git URL, and has
 #                                        a ledger of its own decide a call; says what each weighs and how long that takes
 set -euo pipefail
-[[ $# -ge 2 ]] || { sed -n '2,7s/^# \{0,1\}//p' "$0" >&2; exit 2; }
+[[ $# -ge 2 ]] || { sed -n '2,6s/^# \{0,1\}//p' "$0" >&2; exit 2; }
 mkdir -p "$1"
 folder=$(cd "$1" && pwd)
-ASSENT_PROGRAMS=$(cd "$2" && pwd)
-export ASSENT_PROGRAMS PIP_DISABLE_PIP_VERSION_CHECK=1
+programs=$(cd "$2" && pwd)
+export PYTHONDONTWRITEBYTECODE=1 PIP_DISABLE_PIP_VERSION_CHECK=1
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 root=$PWD
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-rm -f "$folder"/assent*ledger* "$folder/assent-verify.html"
+version=$(scripts/version.py)
+name=assent-$version-$(uname -s | tr '[:upper:]' '[:lower:]')-$(uname -m)
+archive() { tar --create --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$(git log -1 --format=%ct)" "${@:2}" | gzip -n >"$folder/$1"; }
+
+rm -f "$folder"/{assent{-[0-9],-chart-,[-_]ledger}*,assent-verify.html,SHA256SUMS}
+export ASSENT_PROGRAMS=$work/$name
+mkdir "$ASSENT_PROGRAMS"
+cp "$programs"/assent{,d,-verify,-gateway,-console} "$ASSENT_PROGRAMS"
+scripts/materials.py "$ASSENT_PROGRAMS"
+cp "$ASSENT_PROGRAMS/sbom.cdx.json" "$folder/$name.cdx.json"
+cp "$ASSENT_PROGRAMS/THIRD-PARTY-LICENSES.txt" "$folder/$name.licenses.txt"
+archive "$name.tar.gz" --directory "$work" "$name"
+archive "assent-chart-$version.tgz" --directory deploy/helm assent
+[[ $name != *-linux-* ]] || scripts/image.py "$folder/$name.oci.tar" "$programs"
 for package in python programs; do
     "${PYTHON:-python3}" -m pip wheel --quiet --no-deps --wheel-dir "$folder" "./sdk/$package"
 done
@@ -24,13 +37,13 @@ git ls-files -z sdk/typescript | tar --null --files-from=- -c | tar -C "$work" -
 (cd "$work/sdk/typescript" && npm ci --no-audit --no-fund --loglevel=error && npm pack --silent --pack-destination "$folder")
 # Status 77: this machine lacks the toolchain, and the script has printed how to install it.
 verifier/browser/build.sh "$folder" || { [[ $? -eq 77 ]] || exit 1; echo "warning: assent-verify.html was not built" >&2; }
-(cd "$folder" && shopt -s nullglob && du -h --apparent-size assent*ledger* assent-verify*.html)
+(cd "$folder" && sha256sum assent* >SHA256SUMS && du -h --apparent-size assent*)
 [[ ${3:-} == --try ]] || exit 0
 
 # --- As a user does: an empty folder, a home of its own, nothing of this checkout -----------------------------------------------------
 
 export XDG_DATA_HOME=$work/data
-programs=("$folder"/assent_ledger_programs-*.whl)
+unset ASSENT_PROGRAMS
 stop() { # The node ends when it was idle; this one is not needed for as long.
     local pid
     pid=$(cat "$XDG_DATA_HOME/assent/node.pid")
@@ -68,7 +81,7 @@ for source in "$folder"/assent_ledger-*.whl "git+file://$root#subdirectory=sdk/p
     mkdir "$work/python"
     cd "$work/python"
     "${PYTHON:-python3}" -m venv venv
-    venv/bin/pip install --quiet "$source" "${programs[@]}"
+    venv/bin/pip install --quiet "$source" "$folder"/assent_ledger_programs-*.whl
     venv/bin/python "$work/first.py"
     seconds "$source" "$start"
     stop

@@ -23,6 +23,7 @@ PLACES = {
     "sdk/typescript/package-lock.json": NPM,
     "examples/agents/typescript/package-lock.json": NPM,
     "deploy/helm/assent/Chart.yaml": r"^(?:version|appVersion): (\S+)",
+    "docs/guides/install.md": r"localhost/assent:(\S+)",
 }
 
 

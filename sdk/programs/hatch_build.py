@@ -11,6 +11,9 @@ from typing import Any
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
 PROGRAMS = ("assent", "assentd", "assent-console", "assent-gateway", "assent-verify")
+DOCUMENTS = ("THIRD-PARTY-LICENSES.txt", "sbom.cdx.json")
+# The deployment target in scripts/dist/build.sh.
+MACOS = "macosx_13_0"
 
 
 class Programs(BuildHookInterface[Any]):
@@ -19,9 +22,11 @@ class Programs(BuildHookInterface[Any]):
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
         folder = Path(os.environ["ASSENT_PROGRAMS"])
         files = [folder / name for name in PROGRAMS]
-        needed = max(glibc(file) for file in files)
         build_data["shared_scripts"] = {str(file): file.name for file in files}
-        build_data["tag"] = f"py3-none-manylinux_2_{needed}_{platform.machine()}"
+        documents = [folder / name for name in DOCUMENTS if (folder / name).exists()]
+        build_data["shared_data"] = {str(file): f"share/doc/assent/{file.name}" for file in documents}
+        system = MACOS if platform.system() == "Darwin" else f"manylinux_2_{max(glibc(file) for file in files)}"
+        build_data["tag"] = f"py3-none-{system}_{platform.machine()}"
 
 
 def glibc(program: Path) -> int:

@@ -31,8 +31,11 @@ fn batches(commands: &[Command]) -> Vec<u8> {
     bytes
 }
 
-/// The optimised program. It is built here, so that other tests run meanwhile.
+/// The optimised program: the one that `make dist` names, or else one that is built here, so that other tests run meanwhile.
 fn released() -> PathBuf {
+    if let Some(program) = std::env::var_os("ASSENT_KERNEL_PROGRAM") {
+        return program.into();
+    }
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().unwrap();
     let profile = std::env::var("ASSENT_KERNEL_PROFILE").unwrap_or_else(|_| "quick-release".to_owned());
     let status = Process::new(env!("CARGO"))
