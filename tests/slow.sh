@@ -4,7 +4,8 @@
 # Each suite installs the tools that it needs. The debug binaries must be in $CARGO_TARGET_DIR/debug. Exit status 77 means that this
 # machine cannot run the suite; the last line of output gives the reason.
 #
-# The image, packages and kubernetes suites test a release build. To test other binaries, set ASSENT_RELEASE_PROGRAMS to their directory.
+# The image and kubernetes suites test `make release`, and packages tests `make dist`. To test other binaries, set ASSENT_RELEASE_PROGRAMS
+# to their directory.
 # The mixed-versions suite builds the last release, unless ASSENT_OLD_PROGRAMS names a directory with its binaries.
 set -euo pipefail
 
@@ -130,8 +131,13 @@ case $1 in
         tests/openapi/check.sh "$target/openapi" "$debug" "$ASSENT_OPENAPI_DESCRIPTIONS"
         ;;
     packages)
-        build_release
-        scripts/packages.sh "$target/packages" "$release" --try
+        if [[ -z ${ASSENT_RELEASE_PROGRAMS:-} ]]; then
+            has micromamba || skip "needs micromamba for \`make dist\`"
+            scripts/dist/build.sh "$target/dist-build"
+        fi
+        scripts/packages.sh "$target/dist" "${ASSENT_RELEASE_PROGRAMS:-$target/dist-build/bin}" --try
+        tests/packages/check.sh "$target/packages-test" "$target/dist"
+        tests/packages/cargo-install.sh "$target/cargo-install"
         ;;
     shell-parser) tests/shell-parser/check.sh "$target/$1" "${cargo_test[@]}" --quiet --test it coding_agent::report -- --ignored ;;
     siem | tables)

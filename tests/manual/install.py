@@ -15,11 +15,15 @@ import sandbox
 from page import ROOT, expect_run_by, read
 
 PROGRAMS = ["assent", "assent-console", "assent-gateway", "assent-verify", "assentd"]
-# Command: a script, and the step of that script that does the same. `make test` runs the check.sh scripts;
-# `make test-all` runs tests/slow.sh and `scripts/packages.sh --try`.
+# Command: a script, and the step of that script that does the same. `make test` runs the SDK's check.sh;
+# `make test-all` runs the others.
 COVERED = {
     "make programs": ("Makefile", "cargo test --workspace"),
+    "make dist": ("tests/slow.sh", "scripts/dist/build.sh"),
     "make packages": ("Makefile", "scripts/packages.sh"),
+    "sha256sum --check": ("tests/packages/inside.sh", "sha256sum --check"),
+    "pip install assent_ledger": ("tests/packages/inside.sh", "pip install"),
+    "cargo install --locked --git": ("tests/packages/cargo-install.sh", "--locked --git"),
     "make image": ("tests/slow.sh", "scripts/image.py"),
     'pip install "git+URL#subdirectory=sdk/python"': (
         "scripts/packages.sh",
@@ -29,8 +33,8 @@ COVERED = {
     "(cd assent/sdk/typescript && npm ci && npm pack)": ("sdk/typescript/check.sh", "npm pack"),
     "npm install ./assent/sdk/typescript/assent-ledger-": ("sdk/typescript/check.sh", 'install "./$tarball"'),
 }
-# These need a container engine, or a release build of the whole workspace.
-UNTESTED = ("docker run ", "docker exec ", "cargo install ")
+# These need a container engine.
+UNTESTED = ("docker run ", "docker exec ")
 
 
 def account_for(command: str) -> None:
