@@ -1,5 +1,6 @@
 """Runs the commands and the example of README.md, and compares the output: readme.py PROGRAMS"""
 
+import re
 import sys
 from pathlib import Path
 
@@ -22,13 +23,16 @@ def main(programs: Path) -> None:
 
         (root / "policy.yaml").write_text(page.take("yaml"))
         (root / "agent.py").write_text(page.take("python"))
-        approval = ""
+        # A comment shows a line of the output. Its last word may be a placeholder for later commands.
+        values = {}
         for line in page.take("sh").splitlines():
             command, _, shown = line.partition(" # ")
-            output = shell.run(command.replace(" ID ", f" {approval} "))
-            expect(output, shown.removesuffix("ID"))
-            if shown.endswith("ID"):
-                approval = output.split()[-1]
+            output = shell.run(" ".join(values.get(word, word) for word in command.split()))
+            start, _, last = shown.rpartition(" ")
+            if last in ("ID", "N"):
+                values[last] = re.findall(rf"(?m)^{start} (\S+)$", output)[0]
+            else:
+                expect(output, shown)
         expect(shell.run("assent calls"), "success", "denied")
         expect(shell.run("assent policy lint policy.yaml"), "0 errors, 0 warnings")
 
