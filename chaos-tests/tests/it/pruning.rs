@@ -94,6 +94,11 @@ async fn a_tenant_that_was_quiet_is_sealed_without_the_archive_and_the_disk_shri
     })
     .await;
 
+    // An upload that is still running would recreate the directory.
+    let sealed = store.progress().borrow().sealed;
+    while store.progress().borrow().anchored < sealed {
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
     std::fs::rename(real.cluster.worm_dir(), real.dir().join("unmounted")).unwrap();
     let next = Seq(real.agent("quiet").evaluate(allowed_call(2), deadline()).await.unwrap().response.seq);
     let heads = store.tenant_heads_before(store.floor()).unwrap();
