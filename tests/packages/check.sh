@@ -36,5 +36,5 @@ chmod -R a+rX "$system"
 as_user=()
 ((EUID != 0)) || as_user=(chroot --userspec=65534:65534 --groups=65534 /)
 bwrap --ro-bind "$system" / --dev /dev --proc /proc --perms 1777 --tmpfs /tmp --unshare-pid --unshare-net --die-with-parent \
-    --clearenv --setenv PATH /bin --setenv HOME /tmp "${as_user[@]}" bash /tests/packages/inside.sh "$("$root/scripts/version.py")"
+    --clearenv --setenv PATH /opt/python/bin --setenv HOME /tmp "${as_user[@]}" bash /tests/packages/inside.sh "$("$root/scripts/version.py")"
 rm -r "$system"
