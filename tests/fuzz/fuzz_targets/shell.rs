@@ -9,8 +9,8 @@ use assent_kernel::value::{Value, parse_object};
 use assent_kernel::verdict::Verdict;
 use libfuzzer_sys::fuzz_target;
 
-const ARGS: &[u8] = br#"{"workspace":{"cwd":"/h/p","project":"/h/p","home":"/h","temporary":["/tmp"],"protected":["/h/t"],"links":{"/h/p/l":"/etc"},
-    "files":["/h/p/f"],"scripts":{"/h/p/s":"./s $1","/h/p/p":"#!/bin/python","/h/p/u":null}}}"#;
+const ARGS: &[u8] = br##"{"workspace":{"cwd":"/h/p","project":"/h/p","home":"/h","temporary":["/tmp"],"protected":["/h/t"],"links":{"/h/p/l":"/etc"},
+    "files":["/h/p/f"],"scripts":{"/h/p/s":"./s $1","/h/p/p":"#!/bin/python","/h/p/u":null}}}"##;
 
 static PRESET: LazyLock<CompiledBundle> = LazyLock::new(|| {
     compile(presets().iter().find(|preset| preset.name == "coding-agent").unwrap().source.as_bytes()).unwrap()
