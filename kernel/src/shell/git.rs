@@ -47,6 +47,7 @@ impl Analysis<'_> {
         let (_, rest) = Options::leading(rest, "");
         match (subcommand.as_str(), rest.split_first()) {
             ("submodule", Some((action, line))) if action == "foreach" => {
+                self.may_enter(&NAME.to_string(), &mut state)?;
                 self.inner_line("git", &Options::leading(line, "").1.join(" "), &state)
             }
             ("bisect", Some((action, command))) if action == "run" => {

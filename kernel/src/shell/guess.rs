@@ -4,16 +4,26 @@ use super::flow::{Analysis, State};
 use super::options::is_option;
 use super::scripts::is_script;
 use super::syntax::Parsed;
-use super::text::{NAME, base_name, listed};
+use super::text::{NAME, TEXT, base_name, is_literal, listed};
 
 const COMMANDS: &str = "rm rimraf shred git gh sudo sh bash zsh curl wget nc ssh scp npm npx pnpm yarn pip pip3 python \
-    python3 node tsx ts-node vite-node bun deno php perl ruby cat cp mv tee sed dd chmod find kill pkill killall docker kubectl terraform";
+    python3 node tsx ts-node vite-node nodemon pm2 streamlit torchrun bun deno php perl ruby cat cp mv tee sed dd chmod find kill pkill killall docker kubectl terraform";
 /// `assent` is also the name of a package or a directory, so it only counts before one of these.
 const ASSENT_COMMANDS: &str = "approval policy connect disconnect hook kill-switch credential budget local";
 /// Programs whose arguments are often the names of other programs, or text about them.
 const NO_WRAPPERS: &str = "ls du stat file tree mkdir touch man tldr help info hash print gh glab hg jj svn make pytest brew \
-    apt apt-cache dpkg pip pip3 docker podman docker-compose kubectl aws gcloud az assent apply_patch shellcheck shfmt";
+    apt apt-cache dpkg pip pip3 docker podman docker-compose kubectl aws gcloud az assent apply_patch shellcheck shfmt \
+    black flake8 pylint mypy";
 const PACKAGE_MANAGERS: &str = "npm npx pnpm yarn bun";
+/// Programs that run a command in each package of a repository.
+const MONOREPO_TOOLS: &str = "lerna nx rush rush-pnpm turbo moon wsrun ultra melos meta mani";
+/// Words after which any program may do so.
+const FOR_EACH_PACKAGE: &str = "workspaces --workspaces -ws foreach forall --scope";
+/// Options whose value is no command.
+const VALUED: &str =
+    "-p --package --env --environment --filter -F -t -g --grep -m --message --title --scope --ignore --concurrency";
+const DIRECTORY_OPTIONS: &str =
+    "-C --prefix --cwd --cd --chdir --dir --directory --workdir --working-dir --working-directory";
 /// Subcommands whose arguments name tests or packages.
 const NAMING: &str = "test nextest bench build check clippy doc tree view info show list ls why search help";
 
@@ -23,61 +33,101 @@ fn is_command(first: &str, second: &str) -> bool {
     if listed("git sh bash zsh", name) && is_option(second) {
         return listed("-c -lc -ec -ic -C --no-pager", second);
     }
-    listed(COMMANDS, name) || (name == "assent" && listed(ASSENT_COMMANDS, second))
+    let is_python = name.starts_with("python3.") || (listed("uv poetry", name) && second == "run");
+    listed(COMMANDS, name) || is_python || (name == "assent" && listed(ASSENT_COMMANDS, second))
 }
 
 impl Analysis<'_> {
-    /// Follows a package manager into the directory that an option names. That of a named package is unknown, but in the project.
+    /// Follows a program into the directory that an option names. That of a package is unknown, but in the project.
     pub(super) fn enter_package(
         &mut self,
         program: &str,
         (option, value): (&str, &str),
         state: &mut State,
     ) -> Parsed<()> {
+        let (is_manager, package) = (listed(PACKAGE_MANAGERS, program), NAME.to_string());
         match option {
-            _ if !listed(PACKAGE_MANAGERS, program) => Ok(()),
-            "--cwd" | "-C" | "--dir" => self.enter(value, state),
-            "workspace" | "--workspace" | "--filter" | "-F" => self.enter(&NAME.to_string(), state),
-            "-w" if program != "pnpm" => self.enter(&NAME.to_string(), state),
+            "--cwd" | "-C" | "--dir" if is_manager => self.enter(value, state),
+            "workspace" | "--workspace" | "--filter" | "-F" if is_manager => self.enter(&package, state),
+            "-w" | "--workspace-root" if program == "pnpm" => {
+                self.may_enter(&self.workspace.project.clone().unwrap_or(TEXT.into()), state)
+            }
+            "-w" if is_manager => self.enter(&package, state),
+            "-r" | "--recursive" | "recursive" | "multi" | "m" if program == "pnpm" => self.may_enter(&package, state),
+            "" if listed(MONOREPO_TOOLS, program) => self.may_enter(&package, state),
+            _ if listed(FOR_EACH_PACKAGE, option) => self.may_enter(&package, state),
+            _ if listed(DIRECTORY_OPTIONS, option) => self.may_enter(value, state),
             _ => Ok(()),
         }
+    }
+
+    /// Adds a directory to those in which a command may run.
+    pub(super) fn may_enter(&mut self, directory: &str, state: &mut State) -> Parsed<()> {
+        let mut inside = state.clone();
+        self.enter(directory, &mut inside)?;
+        *state = self.merge(state.clone(), inside)?;
+        Ok(())
     }
 
     pub(super) fn guess_commands(&mut self, name: &str, arguments: &[String], state: &State) -> Parsed<()> {
         if listed(NO_WRAPPERS, name) || arguments.first().is_some_and(|first| listed(NAMING, first)) {
             return Ok(());
         }
+        // These pass what follows `--` to a package's script.
+        let has_packages = listed(PACKAGE_MANAGERS, name) || listed(MONOREPO_TOOLS, name);
         let (mut previous, mut words, mut state) = ("", arguments, state.clone());
-        let state = &mut state;
+        let (state, mut is_after_exec) = (&mut state, false);
         while let Some((word, rest)) = words.split_first() {
             let rest_of_command = rest.split_first().filter(|(next, _)| *next == "--").map_or(rest, |(_, tail)| tail);
-            let is_value =
-                listed("-p --package --env --environment --filter -F -t -g --grep -m --message --title", previous);
-            self.enter_package(name, (previous, word), state)?;
-            // Other programs take scripts as data, so only these places count. A package manager passes what follows `--` to its script.
-            let follows = previous.is_empty() || (previous == "--" && !listed(PACKAGE_MANAGERS, name));
-            let is_started = match base_name(word).rsplit_once('.') {
-                Some((_, ending)) if listed("sh bash zsh", ending) => true,
-                Some(_) => follows && previous == "--" && word.starts_with("./") && is_script(word),
-                None => follows && word.starts_with("./"),
-            };
-            if !is_value
-                && is_started
-                && self.through(name, |this| this.run_changed((word, false), ("executables", false), state))?
-            {
-                self.unparsed()?;
+            let is_value = listed(VALUED, previous) && !(name == "yarn" && listed("-p -t", previous));
+            let attached = word.split_once('=').filter(|_| is_option(word));
+            for option in [(previous, word.as_str())].into_iter().chain(attached) {
+                self.enter_package(name, option, state)?;
+            }
+            if has_packages && is_after_exec && !is_value && !is_option(word) {
+                return match rest {
+                    [] if word.contains(' ') => self.inner_line(name, word, state),
+                    _ => self.through(name, |this| this.command(words, state.clone())).map(drop),
+                };
+            }
+            let (option, line) = attached.unwrap_or((previous, word));
+            if listed("--command --cmd --exec", option) {
+                self.guess_script(name, line.split(' ').next().unwrap_or_default(), (false, true), state)?;
+            } else if !is_value {
+                let follows = previous == "exec" || (previous == "--" && !has_packages);
+                self.guess_script(name, word, (previous.is_empty(), follows), state)?;
             }
             if !is_value && rest_of_command.first().is_some_and(|second| is_command(word, second)) {
                 let command = [core::slice::from_ref(word), rest_of_command].concat();
                 return self.through(name, |this| this.command(&command, state.clone())).map(drop);
             }
-            let line = word.split_once('=').filter(|_| is_option(word)).map_or(word.as_str(), |(_, value)| value);
             let mut in_line = line.split_ascii_whitespace();
             if !is_value && in_line.next().zip(in_line.next()).is_some_and(|(first, second)| is_command(first, second))
             {
                 self.inner_line(name, line, state)?;
             }
+            is_after_exec |= word == "exec";
             (previous, words) = (word, rest);
+        }
+        Ok(())
+    }
+
+    /// Visits a changed script in an argument. Programs also take scripts as data, so one that is not named like a shell script must be the
+    /// first argument, or follow `--`, `exec` or `--command`.
+    fn guess_script(&mut self, name: &str, word: &str, (is_first, follows): (bool, bool), state: &State) -> Parsed<()> {
+        let is_path = word.starts_with("./") || word.starts_with("../");
+        let (is_started, is_likely) = match base_name(word).rsplit_once('.') {
+            Some((_, ending)) if listed("sh bash zsh", ending) => (true, follows || (is_first && is_path)),
+            Some(_) => (follows && is_path && is_script(word), true),
+            None => ((is_first || follows) && is_path, follows),
+        };
+        if !is_started {
+            return Ok(());
+        }
+        // In an unknown directory, the caller cannot report whether the script has changed.
+        let is_hidden = is_likely && is_literal(word) && !state.directories.iter().all(|path| is_literal(path));
+        if self.through(name, |this| this.run_changed((word, is_hidden), ("executables", false), state))? {
+            self.unparsed()?;
         }
         Ok(())
     }

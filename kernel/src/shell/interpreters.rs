@@ -91,13 +91,19 @@ impl Analysis<'_> {
         let may_follow = may_be_value || script.is_some_and(|word| listed("run watch serve inspect", word));
         let words = rest.iter().map(String::as_str).filter(|word| !word.starts_with('-'));
         let count = if may_follow { words.clone().position(is_script).map_or(usize::MAX, |at| at + 1) } else { 1 };
+        let mut inside = state.clone();
+        if let Some((_, option)) = [("bun", "--cwd"), ("ruby", "-C")].iter().find(|(name, _)| *name == family) {
+            for directory in Options::of(arguments, option).values(option) {
+                self.may_enter(directory, &mut inside)?;
+            }
+        }
         for name in words
             .take(if only_checks { 0 } else { count })
             .chain(options.values("-r --require --import --loader -f -File"))
         {
             let endings = if is_python { "/__main__.py" } else { ".js .ts .rb /index.js /index.ts" };
             own.has_inline_code =
-                own.has_inline_code || self.is_changed((name, name.contains(['.', '/'])), endings, state)?;
+                own.has_inline_code || self.is_changed((name, name.contains(['.', '/'])), endings, &inside)?;
         }
         self.files(&mut own, arguments, state)?;
         if listed("perl ruby", family) && options.has("-i") {

@@ -105,7 +105,7 @@ pub(crate) fn parts_of_paths(paths: &[&str], access: Access, workspace: &Workspa
 }
 
 /// The absolute paths about which a caller should report, each with its member of the workspace: `links`, `files` or `scripts`. `changes` and
-/// `executables` are for `scripts` too; the first needs no text, and the second only that of an executable file.
+/// `executables` are for `scripts` too; the first needs no text, and the second only that of an executable file with a `#!` line.
 ///
 /// `workspace` is the JSON that the caller has so far; a reported link or script can raise more questions. A path
 /// for `links` keeps its `..` segments, and a glob is cut before its first wildcard.

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use super::flow::{Analysis, State};
 use super::interpreters::SHELLS;
 use super::syntax::Parsed;
-use super::text::{ONE, STAR, base_name, is_literal, is_mark, listed, overlap};
+use super::text::{NAME, ONE, STAR, TEXT, base_name, is_literal, is_mark, listed, overlap};
 use super::workspace::WRITE;
 use super::wrappers::CONTAINERS;
 use super::{Access, Part};
@@ -73,18 +73,23 @@ impl Analysis<'_> {
     /// The paths of a script. A container's directory, and that of an installed program, is unknown, so the project stands in for it.
     fn script_paths(&mut self, script: &str, state: &State) -> Parsed<Vec<String>> {
         let is_in_container = self.through.iter().any(|wrapper| listed(CONTAINERS, wrapper));
+        let is_in_package = state.directories.iter().any(|path| path.contains(NAME));
         let root = self.workspace.project.as_ref().unwrap_or(&self.workspace.cwd);
         let locate = |path: String| match path
             .rsplit_once(is_mark)
             .map(|(_, rest)| rest)
-            .filter(|rest| rest.starts_with('/') && is_literal(root))
+            .filter(|rest| rest.starts_with('/') && is_literal(root) && !is_in_package)
         {
             Some(rest) if (is_in_container || rest.starts_with("/bin/")) && !path.contains([STAR, ONE]) => {
                 format!("{root}{rest}")
             }
             _ => path,
         };
-        let paths: Vec<String> = self.resolve(script, state)?.into_iter().map(locate).collect();
+        let mut paths: Vec<String> = self.resolve(script, state)?.into_iter().map(locate).collect();
+        // A package may be at any depth.
+        if is_in_package && script.split('/').any(|name| name == "..") {
+            paths.push(TEXT.into());
+        }
         self.spend(paths.iter().map(String::len).sum())?;
         Ok(paths)
     }
@@ -101,7 +106,7 @@ impl Analysis<'_> {
         for path in self.script_paths(script, state)? {
             let inside =
                 self.workspace.project.as_ref().and_then(|project| path.strip_prefix(project)?.strip_prefix('/'));
-            let is_installed = is_literal(&path)
+            let is_installed = is_literal(&path.replace(NAME, ""))
                 && inside.unwrap_or(&path).split('/').rev().skip(1).any(|name| listed(INSTALLED, name));
             let written = self.written.get(&path).cloned();
             if !is_installed {
@@ -196,8 +201,11 @@ impl Analysis<'_> {
                 is_code |= self.run_changed((&format!("{directory}/{name}"), false), ("scripts", false), state)?;
             }
         }
-        let is_test = part.program == "mix" && part.arguments.first().is_some_and(|first| first == "test");
-        let mut is_runner = listed(RUNNERS, &part.program) && !is_test;
+        let mut is_runner = match (part.program.as_str(), part.arguments.first().map_or("", String::as_str)) {
+            ("mix", "test") => false,
+            ("nvm", "run") => true,
+            (program, _) => listed(RUNNERS, program),
+        };
         let own = part.options().take_while(|word| !is_script(word));
         let mut after_option = own.skip_while(|word| *word != "-m" && part.program != "runpy");
         if let Some(module) = after_option.find(|word| is_runner && *word != "-m") {

@@ -88,6 +88,16 @@ const WRAPPERS: &[Wrapper] = &[
     ),
     Wrapper { line: "-c --call", ..wrapper("npx bunx pnpx", NPM_VALUED, NPM_PLAIN) },
     Wrapper {
+        line: "-c --shell-mode",
+        directory: "-C --dir",
+        ..runner(
+            "pnpm",
+            "exec,dlx",
+            "-c --shell-mode --package -F --filter -C --dir --prefix",
+            "-s --silent -r --recursive --parallel --stream -w --workspace-root --offline --prefer-offline",
+        )
+    },
+    Wrapper {
         line: "-c --call",
         directory: "-C --dir --cwd",
         ..runner("npm pnpm yarn bun", "exec,x,dlx", NPM_VALUED, NPM_PLAIN)
@@ -179,7 +189,10 @@ impl Analysis<'_> {
         let mut own = Part { arguments: arguments.to_vec(), operands: operands(name, arguments), ..part.clone() };
         self.wrapper_files(&mut own, &options, state)?;
         self.add(own, state)?;
-        if !options.are_known(wrapper.plain) || !options.operands.iter().all(|word| is_one_word(word)) {
+        // An option may have taken the subcommand as its value, as in `npm -w exec`.
+        let operands = options.operands.join(" ");
+        let is_named = wrapper.subcommands.split(',').any(|subcommand| operands.starts_with(subcommand));
+        if !is_named || !options.are_known(wrapper.plain) || !options.operands.iter().all(|word| is_one_word(word)) {
             self.unparsed()?;
         }
         let mut inner = state.clone();
@@ -277,6 +290,12 @@ impl Analysis<'_> {
                     None => command.extend(items),
                 }
                 stdin = Stdin::Inherited;
+            }
+            "hatch" => {
+                // `ENVIRONMENT:` may precede the program.
+                if let Some(first) = command.first_mut() {
+                    *first = first.split_once(':').map_or(first.as_str(), |(_, program)| program).to_owned();
+                }
             }
             "uv" if options.has("-m --module") => _ = command.splice(..0, ["python", "-m"].map(str::to_owned)),
             "uv" if command.first().is_some_and(|word| word == "-") => command.insert(0, "python".to_owned()),
