@@ -64,7 +64,8 @@ pub fn survey(
                     if let Some(file) = fs::metadata(path).ok().filter(|file| !file.is_dir() && stamp(file) >= start) {
                         let is_wanted = member == "scripts" || (member == "executables" && file.mode() & 0o111 != 0);
                         // Opening a named pipe would block.
-                        let script = (is_wanted && file.is_file()).then(|| script_text(path, &mut room)).flatten();
+                        let text = || script_text(path, member == "executables", &mut room);
+                        let script = (is_wanted && file.is_file()).then(text).flatten();
                         let changed = json!({"changed": format!("{}.{:09}", file.ctime(), file.ctime_nsec())});
                         scripts.entry(name.clone()).or_insert(changed);
                         scripts.extend(script.map(|script| (name, json!(script))));
@@ -97,8 +98,8 @@ pub fn survey(
     }
 }
 
-/// A script's text, if it fits in the remaining bytes. That of a compiled program is empty.
-fn script_text(path: &Path, room: &mut usize) -> Option<String> {
+/// A script's text, if it fits in the remaining bytes. That of a compiled program is empty. A file that `may_be_data`, such as a key, needs a `#!` line.
+fn script_text(path: &Path, may_be_data: bool, room: &mut usize) -> Option<String> {
     let real = path.canonicalize().ok()?;
     let name = real.file_name()?.to_string_lossy();
     let mut bytes = Vec::new();
@@ -109,7 +110,7 @@ fn script_text(path: &Path, room: &mut usize) -> Option<String> {
     {
         return Some(String::new());
     }
-    let may_be_secret = name.starts_with('.') || name.ends_with(".env");
+    let may_be_secret = name.starts_with('.') || name.ends_with(".env") || (may_be_data && !bytes.starts_with(b"#!"));
     let script = String::from_utf8(bytes).ok().filter(|script| !may_be_secret && !script.contains('\0'))?;
     *room = room.checked_sub(assent_sdk::json::quoted(&script).len())?;
     Some(script)

@@ -1,7 +1,7 @@
 //! Each agent's call runs only if the ledger allows it, an approver agrees, or the person at the keyboard is asked.
 
 use std::fs::{self, File};
-use std::os::unix::fs::symlink;
+use std::os::unix::fs::{PermissionsExt, symlink};
 
 use assent_hooks::Agent::{self, ClaudeCode, Codex, Copilot, Cursor, Gemini};
 use assent_hooks::Event::{AfterCall, BeforeCall, TurnEnd};
@@ -202,6 +202,8 @@ fn the_starter_policy_sees_the_scripts_that_a_conversation_has_changed() {
     write("large", &b"ls\n".repeat(1 << 20));
     write("local.env", b"KEY=hunter2");
     write("keys.sh", b"KEY=hunter2");
+    write("key", b"hunter2");
+    fs::set_permissions(machine.project.join("key"), PermissionsExt::from_mode(0o755)).unwrap();
     symlink("local.env", machine.project.join("env")).unwrap();
     symlink("inner", machine.project.join("linked")).unwrap();
     assert!(machine.command("mkfifo").arg(machine.project.join("pipe")).status().unwrap().success());
@@ -216,6 +218,7 @@ fn the_starter_policy_sees_the_scripts_that_a_conversation_has_changed() {
         "sh env",
         ". keys.sh",
         "retry keys.sh",
+        "ssh-add ./key",
     ] {
         assert_eq!(run(command), Ask, "{command}");
     }
