@@ -29,16 +29,16 @@ pub struct Aliases {
     names: Vec<String>,
     probe: Arguments,
     control: Arguments,
-    /// The added names, and their bytes with those of their values.
+    /// The number of added names, and the bytes of all names tried and values added.
     added: (usize, usize),
 }
 
-/// The names that may be the same variable as this one, or contain it.
-fn other_names(name: &str) -> impl Iterator<Item = String> {
-    // Some frameworks read `a.0` as `a[0]`.
-    let is_item = |(first, rest): &(&str, &str)| !first.contains('[') && rest.starts_with(|c: char| c.is_ascii_digit());
-    let dotted = name.split_once('.').filter(is_item).map(|(first, _)| first.to_owned());
-    bracketed_names(name).chain(dotted)
+/// The names that may be the same variable as this one, or contain it. `is_given` tells whether the call has a name.
+fn other_names(name: &str, is_given: impl Fn(&str) -> bool) -> impl Iterator<Item = String> {
+    // Some frameworks read `a.b` as `a[b]`. Beside an `a` that the policy has seen, `a.b` is a separate parameter.
+    let first = name.split('[').next().unwrap_or_default();
+    let starts = first.match_indices('.').filter_map(|(at, _)| first.get(..at));
+    bracketed_names(name).chain(starts.filter(move |start| !start.is_empty() && !is_given(start)).map(str::to_owned))
 }
 
 fn bracketed_names(name: &str) -> impl Iterator<Item = String> {
@@ -98,25 +98,29 @@ impl Aliases {
             {
                 let (probe, control) = (|| arguments.clone(), || arguments.clone());
                 let new = || Aliases { names: Vec::new(), probe: probe(), control: control(), added: (0, 0) };
-                found.get_or_insert_with(new).add(parent, name, &sample(value))?;
+                found.get_or_insert_with(new).add((parent, object), name, &sample(value))?;
             }
             all.extend(found);
         }
         Ok(all)
     }
 
-    fn add(&mut self, parent: Option<&str>, name: &str, value: &Argument) -> Result<(), String> {
+    fn add(&mut self, (parent, given): (Option<&str>, &Arguments), name: &str, value: &Argument) -> Result<(), String> {
         self.names.push(name.to_owned());
         let Some((probe, control)) = members(&mut self.probe, parent).zip(members(&mut self.control, parent)) else {
             return Ok(());
         };
         let value_bytes = value.to_json().len();
-        for other in other_names(name).flat_map(|other| [other.to_uppercase(), other.to_lowercase(), other]) {
-            if probe.get(&other).is_none_or(|known| *known == Argument::Null) {
-                self.added = (self.added.0 + 1, self.added.1 + other.len() + value_bytes);
-                if self.added.1 > ARGUMENTS_BYTES_MAX {
-                    return Err("too many names have brackets, dots or spaces; list the tool's `arguments`".to_owned());
-                }
+        let has = |arguments: &Arguments, name: &str| arguments.get(name).is_some_and(|known| *known != Argument::Null);
+        let others = other_names(name, |other| has(given, other));
+        for other in others.flat_map(|other| [other.to_uppercase(), other.to_lowercase(), other]) {
+            let is_new = !has(probe, &other);
+            self.added.1 += other.len() + if is_new { value_bytes } else { 0 };
+            if self.added.1 > ARGUMENTS_BYTES_MAX {
+                return Err("too many names have brackets, dots or spaces; list the tool's `arguments`".to_owned());
+            }
+            if is_new {
+                self.added.0 += 1;
                 probe.0.insert(other, value.clone());
                 control.0.insert(format!("assentprobe{}", self.added.0), value.clone());
             }
@@ -153,7 +157,8 @@ impl Aliases {
             return Err(format!("the policy could not be checked for other names of {names}: a dry run got {code}"));
         }
         Err(format!(
-            "the service may read {names} as a parameter that the policy checks under another name; use that name"
+            "the service may read {names} as a parameter that the policy checks under another name; use that name, \
+             or list the tool's `arguments`"
         ))
     }
 }
@@ -166,13 +171,15 @@ mod tests {
     fn a_name_has_the_others_that_frameworks_give_it() {
         for (name, others) in [
             ("a[]", "a"),
-            ("a.b c", "a_b_c"),
+            ("a.b c", "a a_b_c"),
+            ("given.b.c", "given.b given_b_c"),
             ("a.0", "a a_0"),
             ("a[b]", "a a[] a[b][]"),
-            ("a.b[]", "a.b a_b a_b[]"),
+            ("a.b[]", "a a.b a_b a_b[]"),
             ("a[0][b]", "a a[0] a[0][] a[0][b][] a[] a[][b]"),
         ] {
-            assert_eq!(Vec::from_iter(other_names(name).collect::<BTreeSet<_>>()).join(" "), others);
+            let found: BTreeSet<_> = other_names(name, |other| other == "given").collect();
+            assert_eq!(Vec::from_iter(found).join(" "), others);
         }
         let deep = Arguments([(format!("a{}", "[b]".repeat(80_000)), Argument::Bool(true))].into());
         assert!(Aliases::of(&deep, |_, _| true).is_err());

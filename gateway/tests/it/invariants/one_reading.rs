@@ -191,6 +191,8 @@ async fn no_other_spelling_of_a_parameter_passes_a_rule() {
         ("http", r#""ids.0":0"#, false),
         ("http", r#""ids.0":0,"ids[]":[1]"#, false),
         ("http", r#""amount.0":5000"#, false),
+        ("http", r#""amount.x":5000"#, false),
+        ("two", r#""amount.x.y":5000,"amount":null"#, false),
         ("http", r#""page.size":1,"page[size]":2"#, false),
         ("http", r#""amount":1,"amount.before":2,"f.1.name":1,"f.2.name":1"#, true),
         ("two", r#""ids":[0],"ids[]":null"#, false),
