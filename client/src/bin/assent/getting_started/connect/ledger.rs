@@ -92,7 +92,8 @@ pub async fn examine(context: &Context, hook: &HookCommand) -> Result<(bool, Str
     // The probe is in no conversation's run.
     if let Some(code) = assent_hooks::stop_in(&preview).filter(|code| !code.starts_with("RUN_")) {
         let remedy = "an administrator can lift that; see `assent kill-switch list` and `assent principal list`";
-        return Ok((false, format!("every call is refused ({code}); {remedy}")));
+        let calls = if code == "KILL_SWITCH_TOOL" { "shell command" } else { "call" };
+        return Ok((false, format!("every {calls} is refused ({code}); {remedy}")));
     }
     if hook.config.is_none() {
         let node = local_node(hook)?;
