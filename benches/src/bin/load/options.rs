@@ -112,16 +112,12 @@ pub struct Options {
 impl Options {
     /// The subjects of `--governed`, in the order of their turns.
     pub fn subjects(&self) -> Result<Vec<Subject>, HarnessError> {
-        let mut systems = vec![System::Assent];
-        for peer in &self.beside {
-            match peer {
-                Peer::Etcd => systems.push(System::Etcd),
-                Peer::Postgres => systems.push(System::Postgres),
-                Peer::Build(_) => {
-                    eprintln!("assent-load: --governed skips the other build; measure it with --binaries")
-                }
-            }
-        }
+        let system = |peer: &Peer| match peer {
+            Peer::Etcd => System::Etcd,
+            Peer::Postgres => System::Postgres,
+            Peer::Build(_) => System::OtherBuild,
+        };
+        let systems: Vec<System> = self.beside.iter().map(system).chain([System::Assent]).collect();
         let is_available = |subject: &Subject| systems.contains(&subject.system());
         if let Some(subject) = self.subjects.iter().find(|subject| !is_available(subject)) {
             return Err(HarnessError::new(format!("the subject {} needs its system in --beside", subject.name())));

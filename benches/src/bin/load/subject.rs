@@ -9,6 +9,8 @@ use crate::pace::Phase;
 pub enum Subject {
     /// 64 callers of a gateway with one credential
     Gateway,
+    /// As gateway, with the other build
+    OtherGateway,
     /// 64 clients that write single keys to etcd
     Etcd,
     /// 64 callers that check a policy and write an intent and an outcome to etcd
@@ -21,12 +23,16 @@ pub enum Subject {
     Unbatched,
     /// One caller of the gateway
     Lone,
+    /// As lone, with the other build
+    OtherLone,
     /// One client that writes single keys to etcd
     LoneEtcd,
     /// One caller of the gateway, without batching
     LoneUnbatched,
     /// 64 tasks that call `evaluate` on one Rust client
     Evaluate,
+    /// As evaluate, with the other build
+    OtherEvaluate,
     /// 64 clients with 32 evaluations per request
     Many,
     /// 64 clients with 32 writes per transaction in etcd
@@ -37,6 +43,7 @@ pub enum Subject {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum System {
     Assent,
+    OtherBuild,
     Etcd,
     Postgres,
 }
@@ -51,13 +58,14 @@ impl Subject {
         match self {
             Subject::Etcd | Subject::EtcdRows | Subject::LoneEtcd | Subject::EtcdMany => System::Etcd,
             Subject::PostgresRows => System::Postgres,
+            Subject::OtherGateway | Subject::OtherLone | Subject::OtherEvaluate => System::OtherBuild,
             _ => System::Assent,
         }
     }
 
     pub const fn phase(self) -> Phase {
         let (clients, batch) = match self {
-            Subject::Lone | Subject::LoneEtcd | Subject::LoneUnbatched => (1, 1),
+            Subject::Lone | Subject::OtherLone | Subject::LoneEtcd | Subject::LoneUnbatched => (1, 1),
             Subject::Many | Subject::EtcdMany => (64, 32),
             _ => (64, 1),
         };
@@ -66,7 +74,7 @@ impl Subject {
 
     /// Whether it belongs to the comparison of plain evaluations.
     pub const fn is_plain(self) -> bool {
-        matches!(self, Subject::Evaluate | Subject::Many | Subject::EtcdMany)
+        matches!(self, Subject::Evaluate | Subject::OtherEvaluate | Subject::Many | Subject::EtcdMany)
     }
 
     /// Whether it is measured without `--subjects`.

@@ -1,4 +1,4 @@
-//! The report of the governed call: figures, CPU per process, and ratios with their targets.
+//! The report of the governed call: figures, CPU per process, and ratios.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -27,17 +27,24 @@ pub struct Turn {
 
 pub type Round = BTreeMap<Subject, Turn>;
 
-const RATIOS: [(Subject, Subject, &str); 10] = [
-    (Subject::Gateway, Subject::Etcd, "≥ 0.6"),
-    (Subject::Gateway, Subject::EtcdRows, "≥ 1.2"),
-    (Subject::Gateway, Subject::PostgresRows, ""),
-    (Subject::Gateway, Subject::Unbatched, ""),
-    (Subject::Identities, Subject::Etcd, ""),
-    (Subject::Identities, Subject::Gateway, ""),
-    (Subject::Lone, Subject::LoneEtcd, "≤ 2.5"),
-    (Subject::Lone, Subject::LoneUnbatched, "≤ 1.05"),
-    (Subject::Evaluate, Subject::Etcd, "≥ 1.8"),
-    (Subject::Many, Subject::EtcdMany, ""),
+const RATIOS: [(Subject, Subject); 17] = [
+    (Subject::Gateway, Subject::Etcd),
+    (Subject::Gateway, Subject::EtcdRows),
+    (Subject::Gateway, Subject::PostgresRows),
+    (Subject::Gateway, Subject::Unbatched),
+    (Subject::Gateway, Subject::OtherGateway),
+    (Subject::OtherGateway, Subject::Etcd),
+    (Subject::OtherGateway, Subject::EtcdRows),
+    (Subject::Identities, Subject::Etcd),
+    (Subject::Identities, Subject::Gateway),
+    (Subject::Lone, Subject::LoneEtcd),
+    (Subject::Lone, Subject::LoneUnbatched),
+    (Subject::Lone, Subject::OtherLone),
+    (Subject::OtherLone, Subject::LoneEtcd),
+    (Subject::Evaluate, Subject::Etcd),
+    (Subject::Evaluate, Subject::OtherEvaluate),
+    (Subject::OtherEvaluate, Subject::Etcd),
+    (Subject::Many, Subject::EtcdMany),
 ];
 
 /// The tables of rounds that have the same subjects.
@@ -57,15 +64,15 @@ pub fn text(rounds: &[Round]) -> String {
             cpu += &format!("| {name} | {} |\n", cells.join(" | "));
         }
     }
-    let mut ratios = "| Ratio | Result | Target |\n|---|--:|--:|\n".to_owned();
-    for (ours, theirs, target) in RATIOS {
+    let mut ratios = "| Ratio | Result |\n|---|--:|\n".to_owned();
+    for (ours, theirs) in RATIOS {
         let is_latency = ours.phase().clients == 1;
         let figure = |turn: &Turn| if is_latency { turn.count.millis(500) } else { turn.count.rate() };
         let ratio =
             spread(rounds.iter().filter_map(|round| Some(figure(round.get(&ours)?) / figure(round.get(&theirs)?))));
         if !ratio.is_empty() {
             let unit = if is_latency { "p50" } else { "calls/s" };
-            ratios += &format!("| {} ÷ {}, {unit} | {ratio} | {target} |\n", ours.name(), theirs.name());
+            ratios += &format!("| {} ÷ {}, {unit} | {ratio} |\n", ours.name(), theirs.name());
         }
     }
     format!("Medians of {} rounds, with minimum and maximum.\n\n{figures}\n{cpu}\n{ratios}\n", rounds.len())
