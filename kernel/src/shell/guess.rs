@@ -11,7 +11,7 @@ const COMMANDS: &str = "rm rimraf shred git gh sudo sh bash zsh curl wget nc ssh
 /// `assent` is also the name of a package or a directory, so it only counts before one of these.
 const ASSENT_COMMANDS: &str = "approval policy connect disconnect hook kill-switch credential budget local";
 /// Programs whose arguments are often the names of other programs, or text about them.
-const NO_WRAPPERS: &str = "ls du stat file tree mkdir touch man tldr help info hash print gh glab hg jj svn make pytest brew \
+const NO_WRAPPERS: &str = "ls du stat file tree mkdir touch chmod chown man tldr help info hash print gh glab hg jj svn make pytest brew \
     apt apt-cache dpkg pip pip3 docker podman docker-compose kubectl aws gcloud az assent apply_patch shellcheck shfmt \
     black flake8 pylint mypy";
 const PACKAGE_MANAGERS: &str = "npm npx pnpm yarn bun";
@@ -20,8 +20,8 @@ const MONOREPO_TOOLS: &str = "lerna nx rush rush-pnpm turbo moon wsrun ultra mel
 /// Words after which any program may do so.
 const FOR_EACH_PACKAGE: &str = "workspaces --workspaces -ws foreach forall --scope";
 /// Options whose value is no command.
-const VALUED: &str =
-    "-p --package --env --environment --filter -F -t -g --grep -m --message --title --scope --ignore --concurrency";
+const VALUED: &str = "-p --package --env --environment --filter -F -t -g --grep -m --message --title";
+const MONOREPO_VALUED: &str = "--scope --ignore --concurrency --since --projects";
 const DIRECTORY_OPTIONS: &str =
     "-C --prefix --cwd --cd --chdir --dir --directory --workdir --working-dir --working-directory";
 /// Subcommands whose arguments name tests or packages.
@@ -53,9 +53,11 @@ impl Analysis<'_> {
                 self.may_enter(&self.workspace.project.clone().unwrap_or(TEXT.into()), state)
             }
             "-w" if is_manager => self.enter(&package, state),
-            "-r" | "--recursive" | "recursive" | "multi" | "m" if program == "pnpm" => self.may_enter(&package, state),
+            "-r" | "--recursive" | "--parallel" | "recursive" | "multi" | "m" if program == "pnpm" => {
+                self.may_enter(&package, state)
+            }
             "" if listed(MONOREPO_TOOLS, program) => self.may_enter(&package, state),
-            _ if listed(FOR_EACH_PACKAGE, option) => self.may_enter(&package, state),
+            _ if listed(FOR_EACH_PACKAGE, option) || listed(MONOREPO_TOOLS, option) => self.may_enter(&package, state),
             _ if listed(DIRECTORY_OPTIONS, option) => self.may_enter(value, state),
             _ => Ok(()),
         }
@@ -74,21 +76,24 @@ impl Analysis<'_> {
             return Ok(());
         }
         // These pass what follows `--` to a package's script.
-        let has_packages = listed(PACKAGE_MANAGERS, name) || listed(MONOREPO_TOOLS, name);
+        let mut has_packages = listed(PACKAGE_MANAGERS, name) || listed(MONOREPO_TOOLS, name);
         let (mut previous, mut words, mut state) = ("", arguments, state.clone());
         let (state, mut is_after_exec) = (&mut state, false);
         while let Some((word, rest)) = words.split_first() {
             let rest_of_command = rest.split_first().filter(|(next, _)| *next == "--").map_or(rest, |(_, tail)| tail);
-            let is_value = listed(VALUED, previous) && !(name == "yarn" && listed("-p -t", previous));
+            let is_value = (listed(VALUED, previous) && !(name == "yarn" && listed("-p -t", previous)))
+                || (is_after_exec && listed(MONOREPO_VALUED, previous));
             let attached = word.split_once('=').filter(|_| is_option(word));
             for option in [(previous, word.as_str())].into_iter().chain(attached) {
                 self.enter_package(name, option, state)?;
             }
-            if has_packages && is_after_exec && !is_value && !is_option(word) {
-                return match rest {
-                    [] if word.contains(' ') => self.inner_line(name, word, state),
-                    _ => self.through(name, |this| this.command(words, state.clone())).map(drop),
-                };
+            if is_after_exec && !is_value && !is_option(word) {
+                // The search goes on, because the word may be the value of an unknown option.
+                is_after_exec = is_option(previous) && previous != "--" && rest.iter().any(|word| word == "--");
+                if word.contains(' ') || rest.iter().any(|word| listed("&& || ; |", word)) {
+                    self.inner_line(name, &words.join(" "), state)?;
+                }
+                self.through(name, |this| this.command(words, state.clone()))?;
             }
             let (option, line) = attached.unwrap_or((previous, word));
             if listed("--command --cmd --exec", option) {
@@ -99,14 +104,19 @@ impl Analysis<'_> {
             }
             if !is_value && rest_of_command.first().is_some_and(|second| is_command(word, second)) {
                 let command = [core::slice::from_ref(word), rest_of_command].concat();
-                return self.through(name, |this| this.command(&command, state.clone())).map(drop);
+                self.through(name, |this| this.command(&command, state.clone()))?;
+                // This may name a version or an environment instead.
+                if !word.starts_with("python3.") {
+                    return Ok(());
+                }
             }
             let mut in_line = line.split_ascii_whitespace();
             if !is_value && in_line.next().zip(in_line.next()).is_some_and(|(first, second)| is_command(first, second))
             {
                 self.inner_line(name, line, state)?;
             }
-            is_after_exec |= word == "exec";
+            is_after_exec |= has_packages && word == "exec";
+            has_packages |= word == "lerna";
             (previous, words) = (word, rest);
         }
         Ok(())

@@ -16,7 +16,7 @@ const INTERPRETERS: [(&str, &str, &str); 14] = [
     (
         "node nodejs tsx ts-node bun",
         "-e -p --eval --print",
-        "-r --require --import --loader --env-file -C --conditions",
+        "-r --require --import --loader --env-file -C --conditions --cwd",
     ),
     ("deno", "--eval", ""),
     ("perl raku", "-e -E", "-I -M -m"),
@@ -88,7 +88,8 @@ impl Analysis<'_> {
         // Tests and syntax checks are not scripts.
         let checks = [("node", "--test --check -c"), ("tsx", "--test"), ("php", "-l"), ("ruby", "-c")];
         let only_checks = checks.iter().any(|(name, flags)| *name == family && options.has(flags));
-        let may_follow = may_be_value || script.is_some_and(|word| listed("run watch serve inspect", word));
+        let may_follow =
+            may_be_value || script.is_some_and(|word| listed("run watch serve inspect tsx ts-node nodemon", word));
         let words = rest.iter().map(String::as_str).filter(|word| !word.starts_with('-'));
         let count = if may_follow { words.clone().position(is_script).map_or(usize::MAX, |at| at + 1) } else { 1 };
         let mut inside = state.clone();

@@ -4,7 +4,9 @@ use super::Part;
 use super::flow::{Analysis, State, Stdin};
 use super::options::{Options, is_option, operands};
 use super::syntax::Parsed;
-use super::text::{DEEP, NAME, STAR, TEXT, WORDS, base_name, glob, is_identifier, is_one_word, is_unknown, listed};
+use super::text::{
+    DEEP, NAME, STAR, TEXT, WORDS, base_name, glob, is_identifier, is_literal, is_one_word, is_unknown, listed,
+};
 use super::workspace::{READ, WRITE};
 
 struct Wrapper {
@@ -88,13 +90,13 @@ const WRAPPERS: &[Wrapper] = &[
     ),
     Wrapper { line: "-c --call", ..wrapper("npx bunx pnpx", NPM_VALUED, NPM_PLAIN) },
     Wrapper {
-        line: "-c --shell-mode",
+        line: "-c",
         directory: "-C --dir",
         ..runner(
             "pnpm",
             "exec,dlx",
-            "-c --shell-mode --package -F --filter -C --dir --prefix",
-            "-s --silent -r --recursive --parallel --stream -w --workspace-root --offline --prefer-offline",
+            "-c --package -F --filter -C --dir --prefix",
+            "-q -s --silent --no-install -r --recursive --parallel --stream -w --workspace-root --offline --prefer-offline",
         )
     },
     Wrapper {
@@ -294,7 +296,11 @@ impl Analysis<'_> {
             "hatch" => {
                 // `ENVIRONMENT:` may precede the program.
                 if let Some(first) = command.first_mut() {
-                    *first = first.split_once(':').map_or(first.as_str(), |(_, program)| program).to_owned();
+                    *first = first
+                        .split_once(':')
+                        .filter(|(name, _)| is_literal(name))
+                        .map_or(first.as_str(), |(_, program)| program)
+                        .to_owned();
                 }
             }
             "uv" if options.has("-m --module") => _ = command.splice(..0, ["python", "-m"].map(str::to_owned)),
@@ -305,6 +311,10 @@ impl Analysis<'_> {
                 if command.first().is_some_and(|word| is_option(word)) {
                     command.insert(0, base_name(options.operands.last().unwrap_or(&"")).replace(':', "-"));
                 }
+            }
+            // These also take a command line.
+            "bun" | "yarn" if command.first().is_some_and(|first| first.contains(' ')) => {
+                return self.inner_line(name, &command.join(" "), &state);
             }
             // A package runner takes `name@version`.
             _ if listed("npx bunx pnpx npm pnpm yarn bun uvx", name) => {
