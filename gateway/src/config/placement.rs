@@ -18,6 +18,9 @@ pub struct ArgumentSettings {
     /// For a whole body that is a form: the styles of its fields.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub fields: BTreeMap<String, Style>,
+    /// For an object in the style `repeat`: the only members that it may have.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub members: Vec<String>,
 }
 
 /// A part of a request.
@@ -61,7 +64,7 @@ pub enum Style {
 impl ArgumentSettings {
     /// A place with the default name and style.
     pub const fn new(place: Place) -> ArgumentSettings {
-        ArgumentSettings { place, name: None, style: None, fields: BTreeMap::new() }
+        ArgumentSettings { place, name: None, style: None, fields: BTreeMap::new(), members: Vec::new() }
     }
 
     /// The shortest form in a configuration.

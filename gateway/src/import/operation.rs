@@ -233,7 +233,8 @@ impl<'a> Draft<'a> {
     ) -> Result<String, String> {
         let content = entries(parameter, "content").next();
         let schema = member(content.map_or(parameter, |(_, media)| media), "schema");
-        let types = Parts::of(description, &[schema])?.types();
+        let parts = Parts::of(description, &[schema])?;
+        let (types, properties) = (parts.types(), parts.properties());
         let is_scalar = !types.is_empty() && !types.contains(&"array") && !types.contains(&"object");
         let default = if place == Place::Query { Style::Repeat } else { Style::Comma };
         let style = match content {
@@ -248,9 +249,14 @@ impl<'a> Draft<'a> {
         let taken: BTreeSet<String> = self.inputs.keys().map(|name| fold(name)).collect();
         let argument = [own.clone(), format!("{location}_{own}")].into_iter().find(|name| !taken.contains(&fold(name)));
         let argument = argument.ok_or("other parameters have the same name")?;
+        let is_spread = style == Style::Repeat && (types.contains(&"object") || !properties.is_empty());
+        let has = |keyword| !matches!(parts.get(keyword), Value::Null | Value::Bool(false));
+        let is_open = ["additionalProperties", "patternProperties", "oneOf", "anyOf"].into_iter().any(has);
+        let members = properties.into_keys().filter(|name| is_spread && !is_open && name.len() <= NAME_BYTES_MAX);
         let settings = ArgumentSettings {
             name: Some(name.to_owned()).filter(|name| *name != argument && place != Place::Path),
-            style: Some(style).filter(|style| *style != default),
+            style: Some(style).filter(|style| *style != default || is_spread),
+            members: members.map(str::to_owned).collect(),
             ..ArgumentSettings::new(place)
         };
         let is_required = place == Place::Path || member(parameter, "required") == true;

@@ -33,15 +33,18 @@ pub struct Aliases {
     added: (usize, usize),
 }
 
-/// The names that may be the same variable as this one, or contain it. `is_given` tells whether the call has a name.
-fn other_names(name: &str, is_given: impl Fn(&str) -> bool) -> impl Iterator<Item = String> {
-    // Some frameworks read `a.b` as `a[b]`. Beside an `a` that the policy has seen, `a.b` is a separate parameter.
+/// The starts of a dotted name: some frameworks read `a.b` as `a[b]`.
+fn parents(name: &str) -> impl Iterator<Item = &str> {
     let first = name.split('[').next().unwrap_or_default();
-    let starts = first.match_indices('.').filter_map(|(at, _)| first.get(..at));
-    bracketed_names(name).chain(starts.filter(move |start| !start.is_empty() && !is_given(start)).map(str::to_owned))
+    first.match_indices('.').filter_map(|(at, _)| first.get(..at)).filter(|start| !start.is_empty())
 }
 
-fn bracketed_names(name: &str) -> impl Iterator<Item = String> {
+fn has(arguments: &Arguments, name: &str) -> bool {
+    arguments.get(name).is_some_and(|value| *value != Argument::Null)
+}
+
+/// The names that may be the same variable as this one, or contain it.
+fn other_names(name: &str) -> impl Iterator<Item = String> {
     let (first, steps) = name.split_at(name.find('[').unwrap_or(name.len()));
     let starts = steps.match_indices('[').filter_map(|(at, _)| steps.get(..at)).chain([steps]);
     let unnumbered = steps.split_inclusive(']').map(|step| match step.trim_matches(['[', ']']).parse::<u64>() {
@@ -92,27 +95,40 @@ impl Aliases {
         });
         let mut all = Vec::new();
         for (parent, object) in objects.chain([(None, arguments)]) {
-            let mut found = None;
-            for (name, value) in
-                present(object).filter(|(name, _)| name.contains(['[', '.', ' ']) && is_parameter(parent, name))
-            {
-                let (probe, control) = (|| arguments.clone(), || arguments.clone());
-                let new = || Aliases { names: Vec::new(), probe: probe(), control: control(), added: (0, 0) };
-                found.get_or_insert_with(new).add((parent, object), name, &sample(value))?;
+            let chosen =
+                present(object).filter(|(name, _)| name.contains(['[', '.', ' ']) && is_parameter(parent, name));
+            let chosen: Vec<_> = chosen.collect();
+            if chosen.is_empty() {
+                continue;
             }
-            all.extend(found);
+            let names = chosen.iter().map(|(name, _)| (*name).clone()).collect();
+            let mut found = Aliases { names, probe: arguments.clone(), control: arguments.clone(), added: (0, 0) };
+            for (name, value) in &chosen {
+                found.add(parent, other_names(name), &sample(value))?;
+            }
+            // These come last, because a name keeps its first value. Beside an `a` that the policy has seen, `a.b` is a separate parameter.
+            for (name, value) in &chosen {
+                found.add(
+                    parent,
+                    parents(name).filter(|start| !has(object, start)).map(str::to_owned),
+                    &sample(value),
+                )?;
+            }
+            all.push(found);
         }
         Ok(all)
     }
 
-    fn add(&mut self, (parent, given): (Option<&str>, &Arguments), name: &str, value: &Argument) -> Result<(), String> {
-        self.names.push(name.to_owned());
+    fn add(
+        &mut self,
+        parent: Option<&str>,
+        others: impl Iterator<Item = String>,
+        value: &Argument,
+    ) -> Result<(), String> {
         let Some((probe, control)) = members(&mut self.probe, parent).zip(members(&mut self.control, parent)) else {
             return Ok(());
         };
         let value_bytes = value.to_json().len();
-        let has = |arguments: &Arguments, name: &str| arguments.get(name).is_some_and(|known| *known != Argument::Null);
-        let others = other_names(name, |other| has(given, other));
         for other in others.flat_map(|other| [other.to_uppercase(), other.to_lowercase(), other]) {
             let is_new = !has(probe, &other);
             self.added.1 += other.len() + if is_new { value_bytes } else { 0 };
@@ -172,13 +188,12 @@ mod tests {
         for (name, others) in [
             ("a[]", "a"),
             ("a.b c", "a a_b_c"),
-            ("given.b.c", "given.b given_b_c"),
             ("a.0", "a a_0"),
             ("a[b]", "a a[] a[b][]"),
             ("a.b[]", "a a.b a_b a_b[]"),
             ("a[0][b]", "a a[0] a[0][] a[0][b][] a[] a[][b]"),
         ] {
-            let found: BTreeSet<_> = other_names(name, |other| other == "given").collect();
+            let found: BTreeSet<_> = other_names(name).chain(parents(name).map(str::to_owned)).collect();
             assert_eq!(Vec::from_iter(found).join(" "), others);
         }
         let deep = Arguments([(format!("a{}", "[b]".repeat(80_000)), Argument::Bool(true))].into());

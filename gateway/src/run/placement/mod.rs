@@ -2,6 +2,7 @@
 
 pub mod aliases;
 pub mod names;
+mod spread;
 mod styles;
 #[cfg(test)]
 mod tests;
@@ -125,6 +126,8 @@ impl Placement {
             "this style does not exist in this place"
         } else if !settings.fields.is_empty() && (place != Place::Body || !is_form) {
             "fields has no effect: it is for a whole body that is a form"
+        } else if !settings.members.is_empty() && settings.style != Some(Style::Repeat) {
+            "members has no effect: it is for the style `repeat`"
         } else {
             return Ok(());
         };
@@ -162,8 +165,7 @@ impl Placement {
         };
         Aliases::of(arguments, |parent, name| {
             parent.and_then(|parent| listed.get(parent)).is_some_and(|settings| match settings.place {
-                Place::Query => matches!(settings.style, None | Some(Style::Repeat)),
-                Place::Field => settings.style == Some(Style::Repeat),
+                Place::Query | Place::Field => settings.style == Some(Style::Repeat) && settings.members.is_empty(),
                 Place::Body => is_form && !settings.fields.contains_key(name),
                 _ => false,
             })
@@ -179,13 +181,7 @@ impl Placement {
         if let Some(name) = present(arguments).map(|(name, _)| name).find(is_unlisted) {
             return Err(format!("the tool has no argument {name}"));
         }
-        for (argument, settings) in listed {
-            // An object in this style does not use its own name.
-            let is_spread = matches!(arguments.get(argument), Some(Argument::Object(_)));
-            if matches!(settings.place, Place::Query | Place::Field) && !is_spread {
-                pairs.listed.reserve(settings.name.as_ref().unwrap_or(argument), format!("the argument {argument}"));
-            }
-        }
+        pairs.listed = spread::reserved(listed, arguments)?;
         self.placeholders.iter().for_each(|name| pairs.listed.reserve(name, format!("the argument {name}")));
         for (name, value, settings) in self.given(Place::Query, arguments) {
             pairs.add(name, value, settings.style.unwrap_or(Style::Repeat))?;
@@ -208,11 +204,14 @@ impl Placement {
         if let Some((name, value, settings)) = self.given(Place::Body, arguments).next() {
             // A rule about a query argument does not see a member of the body, which a framework may read in its place.
             let in_query = self.listed.iter().flatten().filter(|(_, settings)| settings.place == Place::Query);
-            for (argument, settings) in
-                in_query.filter(|(name, _)| arguments.get(name).is_none_or(|it| *it == Argument::Null))
-            {
+            for (argument, settings) in in_query {
+                let is_omitted = arguments.get(argument).is_none_or(|it| *it == Argument::Null);
+                let own = is_omitted.then(|| settings.name.as_ref().unwrap_or(argument));
                 let origin = format!("the argument {argument}; use that instead of a member of {name}");
-                form.variables.reserve(settings.name.as_ref().unwrap_or(argument), origin);
+                own.into_iter().chain(&settings.members).for_each(|it| form.variables.reserve(it, origin.clone()));
+            }
+            for (field, _) in settings.fields.iter().filter(|(_, style)| **style == Style::Deep) {
+                form.listed.reserve(field, format!("the field {field}"));
             }
             return match (self.format, value) {
                 (BodyFormat::Json, Argument::Object(members)) => json_object(members, &form.variables),
@@ -222,7 +221,13 @@ impl Placement {
                 (BodyFormat::Form, Argument::Object(members)) => {
                     for (field, value) in present(members) {
                         let style = settings.fields.get(field).copied();
-                        style.map_or_else(|| check_member(name, field), |_| Ok(()))?;
+                        if style.is_none() {
+                            check_member(name, field).and_then(|()| form.listed.check_parents(field))?;
+                        } else if style == Some(Style::Repeat) && matches!(value, Argument::Object(_)) {
+                            return Err(format!(
+                                "the members of {field} would be fields of the form; put them in {name}"
+                            ));
+                        }
                         form.field(field, value, style)?;
                     }
                     Ok(form.text)

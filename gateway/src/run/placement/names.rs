@@ -11,6 +11,9 @@ use crate::url_syntax::OVERRIDES;
 const RESERVED_HEADERS: &str = "authorization proxy-authorization cookie host forwarded x-host x-real-ip x-client-ip true-client-ip content-length content-type \
                                 content-encoding accept-encoding transfer-encoding connection keep-alive upgrade expect te trailer";
 
+/// How many starts of a dotted name are compared. This bounds the cost of a long name.
+const PARENTS_MAX: usize = 16;
+
 /// A header's name as CGI and its successors compare it.
 pub fn header_key(name: &str) -> String {
     name.to_ascii_lowercase().replace(|c: char| !c.is_ascii_alphanumeric(), "-")
@@ -77,6 +80,15 @@ impl Variables {
         let below = self.0.range(steps.clone()..).next().filter(|(other, _)| other.starts_with(&steps));
         match above.or(below.map(|(_, origin)| origin)).or(self.0.get(&flat(&steps))) {
             Some(origin) => Err(format!("the parameter {name} is already set by {origin}")),
+            None => Ok(()),
+        }
+    }
+
+    /// Checks that no start of a dotted name is a parameter, because some frameworks read `a.b` as a member of `a`.
+    pub fn check_parents(&self, name: &str) -> Result<(), String> {
+        let mut parents = name.match_indices('.').take(PARENTS_MAX).filter_map(|(at, _)| name.get(..at));
+        match parents.find_map(|parent| self.0.get(&flat(&variable(parent)))) {
+            Some(origin) => Err(format!("the service may read the parameter {name} as a part of {origin}")),
             None => Ok(()),
         }
     }

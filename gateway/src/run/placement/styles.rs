@@ -109,6 +109,7 @@ impl Pairs {
         match (style, value) {
             (Style::Repeat, Argument::Object(members)) => present(members).try_for_each(|(key, value)| {
                 check_member(name, key).and_then(|()| self.listed.check(key))?;
+                self.listed.check_parents(key)?;
                 self.repeat(key, value)
             }),
             (Style::Deep, Argument::Object(members)) => present(members).try_for_each(|(key, value)| {

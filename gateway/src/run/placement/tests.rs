@@ -95,17 +95,21 @@ fn no_second_spelling_sets_a_parameter() {
     fails(&whole, r#"{"b":{"amount[]":5000}}"#, "bracket");
     fails("method = 'POST'", r#"{"_method":"DELETE"}"#, "method");
     let tool = "method = 'POST'\nurl = 'http://a.test/{id}?key=1'\n\
-                arguments = { n = 'query', o = 'query', d = { in = 'query', style = 'deep' }, \
+                arguments = { n = 'query', o = { in = 'query', style = 'repeat', members = ['N', 'id', 'key', 'D.x', 'd.x'] }, d = { in = 'query', style = 'deep' }, \
                 c = { in = 'query', style = 'comma' }, h = 'header', b = 'body' }";
     for (more, cause) in [
         (r#""n[]":5000"#, "no argument n[]"),
         (r#""o":{"N":5000}"#, "already set by the argument n"),
         (r#""o":{"id":2}"#, "already set by the argument id"),
         (r#""o":{"key":2}"#, "already set by the tool's URL"),
+        (r#""o":{"D.x":2}"#, "part of the argument d"),
+        (r#""o":{"d.x":2},"d":{"y":1}"#, "part of the argument d"),
+        (r#""n":{"force":true}"#, "no `style`"),
         (r#""d":{"x][y":1}"#, "bracket"),
         (r#""d":{"x":1,"X":2}"#, "already set"),
         (r#""n":1,"b":{"n":5000}"#, "already set"),
         (r#""b":{"N":5000}"#, "use that instead"),
+        (r#""b":{"d.x":5000}"#, "use that instead"),
         (r#""c":["public,private"]"#, "delimiter"),
         (r#""c":[]"#, "empty list"),
         (r#""h":"a\r\nhost: b""#, "printable ASCII"),
@@ -114,6 +118,27 @@ fn no_second_spelling_sets_a_parameter() {
         fails(tool, &format!(r#"{{"id":1,{more}}}"#), cause);
     }
     fails("", &format!(r#"{{"{}":[{}1]}}"#, "n".repeat(10_000), "1,".repeat(1_000)), "would exceed");
+}
+
+#[test]
+fn a_parameter_belongs_to_one_object() {
+    let spread = |name, more| format!("arguments.{name} = {{ in = 'query', style = 'repeat'{more} }}\n");
+    let tool = spread("f", ", members = ['status']") + &spread("o", "");
+    assert_eq!(sent(&tool, r#"{"f":{"status":1},"o":{"page.size":2}}"#).unwrap(), "/?status=1&page.size=2");
+    fails(&tool, r#"{"f":{"force":1}}"#, "no member force");
+    fails(&tool, r#"{"o":{"Status":1}}"#, "a member of f");
+    fails(&tool, r#"{"o":{"status.0":1}}"#, "a member of f");
+    fails(&(spread("f", "") + &spread("o", "")), r#"{"o":{"status":1}}"#, "list the `members`");
+    fails(&(tool.clone() + &spread("g", ", members = ['status']")), r#"{"g":{"status":1}}"#, "a member of f");
+    let with_body = format!("method = 'POST'\narguments.b = 'body'\n{tool}");
+    fails(&with_body, r#"{"o":{"amount":1}}"#, "list the `members`");
+    fails(&with_body, r#"{"b":{"status":1}}"#, "use that instead");
+    fails("arguments.f = { in = 'query', members = ['a'] }", "{}", "no effect");
+    let form =
+        format!("{FORM}arguments = {{ q = 'query', b = {{ in = 'body', fields = {{ m = 'repeat', d = 'deep' }} }} }}");
+    fails(&form, r#"{"b":{"m":{"amount":5000}}}"#, "put them in b");
+    fails(&form, r#"{"b":{"d":{"y":1},"d.admin":1}}"#, "part of the field d");
+    fails(&form, r#"{"b":{"q.status":1}}"#, "part of the argument q");
 }
 
 #[test]

@@ -176,8 +176,8 @@ async fn no_other_spelling_of_a_parameter_passes_a_rule() {
     let config = "tools.closed.http = { url = 'http://UPSTREAM/say' }
         tools.few.http = { url = 'http://UPSTREAM/say' }
         tools.three.http = { url = 'http://UPSTREAM/say' }
-        tools.half.http = { url = 'http://UPSTREAM/say', arguments = { name = 'query', p = 'query', q = 'query' } }
-        tools.one.http = { url = 'http://UPSTREAM/say', arguments = { name = 'query', q = 'query' } }
+        tools.half.http = { url = 'http://UPSTREAM/say', arguments = { name = 'query', p = { in = 'query', style = 'repeat', members = ['a.b'] }, q = { in = 'query', style = 'repeat' } } }
+        tools.one.http = { url = 'http://UPSTREAM/say', arguments = { name = 'query', q = { in = 'query', style = 'repeat' } } }
         tools.two.http = { method = 'POST', url = 'http://UPSTREAM/say', headers.content-type = 'application/x-www-form-urlencoded' }";
     let rig = Rig::start(Options { rules, tools, config, ..Options::default() }).await;
     for (tool, members, runs) in [
@@ -215,8 +215,7 @@ async fn no_other_spelling_of_a_parameter_passes_a_rule() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_dry_run_that_exceeds_a_limit_clears_no_name() {
-    let config =
-        "tools.one.http = { method = 'POST', url = 'http://UPSTREAM/say', arguments = { q = 'query', pad = 'none' } }";
+    let config = "tools.one.http = { method = 'POST', url = 'http://UPSTREAM/say', arguments = { q = { in = 'query', style = 'repeat' }, pad = 'none' } }";
     let rig = Rig::start(Options { config, ..Options::default() }).await;
     // The kernel accepts 65,536 values.
     let mut responses = String::new();
