@@ -7,7 +7,7 @@ use super::syntax::Parsed;
 use super::text::{NAME, TEXT, base_name, is_literal, listed};
 
 const COMMANDS: &str = "rm rimraf shred git gh sudo sh bash zsh curl wget nc ssh scp npm npx pnpm yarn pip pip3 python \
-    python3 node tsx ts-node vite-node nodemon pm2 streamlit torchrun bun deno php perl ruby cat cp mv tee sed dd chmod find kill pkill killall docker kubectl terraform";
+    python3 node tsx ts-node vite-node babel-node zx jiti esno nodemon pm2 streamlit torchrun bun deno php perl ruby cat cp mv tee sed dd chmod find kill pkill killall docker kubectl terraform";
 /// `assent` is also the name of a package or a directory, so it only counts before one of these.
 const ASSENT_COMMANDS: &str = "approval policy connect disconnect hook kill-switch credential budget local";
 /// Programs whose arguments are often the names of other programs, or text about them.

@@ -31,10 +31,13 @@ const INTERPRETERS: [(&str, &str, &str); 14] = [
     ("fish csh tcsh nu expect", "-c -C --command", ""),
     ("erl", "-eval", ""),
     ("guile", "-c --eval", ""),
-    ("babel-node vite-node zx", "-e -p --eval", ""),
+    ("babel-node vite-node zx jiti esno", "-e -p --eval", ""),
     ("tclsh jshell", "", ""),
     ("cmd", "", ""),
 ];
+
+/// Options whose value is a script that runs first.
+const PRELOADS: &str = "--require --import --loader --experimental-loader --preload";
 
 /// Whether a script's name stands for standard input or a pipe.
 fn is_stream(script: &str) -> bool {
@@ -88,20 +91,18 @@ impl Analysis<'_> {
         // Tests and syntax checks are not scripts.
         let checks = [("node", "--test --check -c"), ("tsx", "--test"), ("php", "-l"), ("ruby", "-c")];
         let only_checks = checks.iter().any(|(name, flags)| *name == family && options.has(flags));
-        let may_follow =
-            may_be_value || script.is_some_and(|word| listed("run watch serve inspect tsx ts-node nodemon", word));
-        let words = rest.iter().map(String::as_str).filter(|word| !word.starts_with('-'));
-        let count = if may_follow { words.clone().position(is_script).map_or(usize::MAX, |at| at + 1) } else { 1 };
+        let mut names = script_candidates(arguments, rest);
+        names.retain(|_| !only_checks);
         let mut inside = state.clone();
-        if let Some((_, option)) = [("bun", "--cwd"), ("ruby", "-C")].iter().find(|(name, _)| *name == family) {
+        if let Some((_, option)) =
+            [("bun ts-node", "--cwd"), ("ruby", "-C")].iter().find(|(names, _)| listed(names, family))
+        {
             for directory in Options::of(arguments, option).values(option) {
                 self.may_enter(directory, &mut inside)?;
             }
         }
-        for name in words
-            .take(if only_checks { 0 } else { count })
-            .chain(options.values("-r --require --import --loader -f -File"))
-        {
+        names.extend(Options::of(arguments, PRELOADS).values(PRELOADS));
+        for name in names.into_iter().chain(options.values("-r -f -File")) {
             let endings = if is_python { "/__main__.py" } else { ".js .ts .rb /index.js /index.ts" };
             own.has_inline_code =
                 own.has_inline_code || self.is_changed((name, name.contains(['.', '/'])), endings, &inside)?;
@@ -170,6 +171,26 @@ impl Analysis<'_> {
         self.is_posix = outer;
         result.map(drop)
     }
+}
+
+/// The operands that may be an interpreter's script. A subcommand, or the value of an unknown option, may precede it.
+fn script_candidates<'a>(arguments: &[String], operands: &'a [String]) -> Vec<&'a str> {
+    let before = arguments.len().checked_sub(operands.len() + 1).and_then(|at| arguments.get(at));
+    let (mut names, mut previous, mut may_follow) = (Vec::new(), before.map_or("", String::as_str), false);
+    for word in operands {
+        if !word.starts_with('-') {
+            names.push(word.as_str());
+            let may_be_value = previous.starts_with('-') && previous != "--" && !previous.contains('=');
+            may_follow |= may_be_value || listed("run watch serve inspect tsx ts-node nodemon zx", word);
+            let is_value =
+                listed(PRELOADS, previous) || listed("-r -c --config --include --exclude --ignore", previous);
+            if !may_follow || (is_script(word) && !is_value) {
+                break;
+            }
+        }
+        previous = word;
+    }
+    names
 }
 
 /// The module in `python -m NAME`, and its arguments.
