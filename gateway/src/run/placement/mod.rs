@@ -205,10 +205,16 @@ impl Placement {
             // A rule about a query argument does not see a member of the body, which a framework may read in its place.
             let in_query = self.listed.iter().flatten().filter(|(_, settings)| settings.place == Place::Query);
             for (argument, settings) in in_query {
-                let is_omitted = arguments.get(argument).is_none_or(|it| *it == Argument::Null);
-                let own = is_omitted.then(|| settings.name.as_ref().unwrap_or(argument));
-                let origin = format!("the argument {argument}; use that instead of a member of {name}");
-                own.into_iter().chain(&settings.members).for_each(|it| form.variables.reserve(it, origin.clone()));
+                if arguments.get(argument).is_none_or(|it| *it == Argument::Null) {
+                    let origin = format!("the argument {argument}; use that instead of a member of {name}");
+                    form.variables.reserve(settings.name.as_ref().unwrap_or(argument), origin);
+                }
+                for member in &settings.members {
+                    form.variables.reserve(
+                        member,
+                        format!("{argument}, unless the tool removes it from that argument's `members`"),
+                    );
+                }
             }
             for (field, _) in settings.fields.iter().filter(|(_, style)| **style == Style::Deep) {
                 form.listed.reserve(field, format!("the field {field}"));

@@ -51,7 +51,8 @@ fn flat(steps: &[String]) -> Vec<String> {
 pub fn check_parameter(name: &str) -> Result<(), String> {
     let mut steps = name.split('[');
     let first = steps.next().unwrap_or_default();
-    let is_plain = !first.is_empty() && first.trim() == first && !first.contains(']');
+    // Spring reads `!a` in place of a missing `a`.
+    let is_plain = !first.is_empty() && !first.starts_with('!') && first.trim() == first && !first.contains(']');
     let is_closed = |step: &str| step.strip_suffix(']').is_some_and(|step| !step.contains(']'));
     if !is_plain || !steps.all(is_closed) || name.contains(char::is_control) {
         return Err(format!("servers read the parameter name {name:?} in different ways"));

@@ -39,6 +39,6 @@ fn check(
     }
     present(members).try_for_each(|(name, _)| match is_open || settings.members.contains(name) {
         true => taken.check(name).and_then(|()| taken.check_parents(name)),
-        false => Err(format!("the argument {argument} has no member {name}")),
+        false => Err(format!("the argument {argument} has no member {name}, only {}", settings.members.join(", "))),
     })
 }

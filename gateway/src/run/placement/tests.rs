@@ -82,9 +82,21 @@ fn a_body_is_one_argument_or_several() {
 #[test]
 fn no_second_spelling_sets_a_parameter() {
     let whole = format!("{FORM}arguments.b = 'body'");
-    for other in
-        ["a_b[]", "a_b[0]", "a_b[x][y]", "A_B[]", "a.b", "a b", "a[b", "[a_b]", "a_b]", " a_b", "a_b\\u0000", "_method"]
-    {
+    for other in [
+        "a_b[]",
+        "a_b[0]",
+        "a_b[x][y]",
+        "A_B[]",
+        "a.b",
+        "a b",
+        "a[b",
+        "[a_b]",
+        "a_b]",
+        "!a_b",
+        " a_b",
+        "a_b\\u0000",
+        "_method",
+    ] {
         let arguments = format!(r#"{{"a_b":1,"{other}":5000}}"#);
         assert!(sent("", &arguments).is_err() && sent(FORM, &arguments).is_err(), "{other}");
         assert!(sent(&whole, &format!(r#"{{"b":{arguments}}}"#)).is_err(), "{other}");
@@ -108,8 +120,8 @@ fn no_second_spelling_sets_a_parameter() {
         (r#""d":{"x][y":1}"#, "bracket"),
         (r#""d":{"x":1,"X":2}"#, "already set"),
         (r#""n":1,"b":{"n":5000}"#, "already set"),
-        (r#""b":{"N":5000}"#, "use that instead"),
-        (r#""b":{"d.x":5000}"#, "use that instead"),
+        (r#""b":{"C":5000}"#, "use that instead"),
+        (r#""b":{"d.x":5000}"#, "that argument's `members`"),
         (r#""c":["public,private"]"#, "delimiter"),
         (r#""c":[]"#, "empty list"),
         (r#""h":"a\r\nhost: b""#, "printable ASCII"),
@@ -132,7 +144,7 @@ fn a_parameter_belongs_to_one_object() {
     fails(&(tool.clone() + &spread("g", ", members = ['status']")), r#"{"g":{"status":1}}"#, "a member of f");
     let with_body = format!("method = 'POST'\narguments.b = 'body'\n{tool}");
     fails(&with_body, r#"{"o":{"amount":1}}"#, "list the `members`");
-    fails(&with_body, r#"{"b":{"status":1}}"#, "use that instead");
+    fails(&with_body, r#"{"b":{"status":1}}"#, "that argument's `members`");
     fails("arguments.f = { in = 'query', members = ['a'] }", "{}", "no effect");
     let form =
         format!("{FORM}arguments = {{ q = 'query', b = {{ in = 'body', fields = {{ m = 'repeat', d = 'deep' }} }} }}");
