@@ -39,6 +39,10 @@ const INTERPRETERS: [(&str, &str, &str); 14] = [
 /// Options whose value is a script that runs first.
 const PRELOADS: &str = "--require --import --loader --experimental-loader --preload";
 
+/// How the common long options without a value begin. Any other may have a script as its value.
+const SWITCHES: [&str; 8] =
+    ["--no-", "--allow-", "--enable-", "--experimental-", "--inspect", "--trace-", "--transpile-only", "--bun"];
+
 /// Whether a script's name stands for standard input or a pipe.
 fn is_stream(script: &str) -> bool {
     script == "-" || script.starts_with("/dev/") || script.starts_with("/proc/")
@@ -101,7 +105,12 @@ impl Analysis<'_> {
                 self.may_enter(directory, &mut inside)?;
             }
         }
-        names.extend(Options::of(arguments, PRELOADS).values(PRELOADS));
+        if listed("node nodejs tsx ts-node bun deno babel-node vite-node zx jiti esno", family) {
+            names.extend(Options::of(arguments, PRELOADS).values(PRELOADS));
+            let implied = state.variables.get("NODE_OPTIONS").map_or("", |value| &**value);
+            self.spend(implied.len())?;
+            names.extend(implied.split([' ', '=', '"']).filter(|word| word.starts_with("./") || is_script(word)));
+        }
         for name in names.into_iter().chain(options.values("-r -f -File")) {
             let endings = if is_python { "/__main__.py" } else { ".js .ts .rb /index.js /index.ts" };
             own.has_inline_code =
@@ -182,8 +191,8 @@ fn script_candidates<'a>(arguments: &[String], operands: &'a [String]) -> Vec<&'
             names.push(word.as_str());
             let may_be_value = previous.starts_with('-') && previous != "--" && !previous.contains('=');
             may_follow |= may_be_value || listed("run watch serve inspect tsx ts-node nodemon zx", word);
-            let is_value =
-                listed(PRELOADS, previous) || listed("-r -c --config --include --exclude --ignore", previous);
+            let is_long = previous.starts_with("--") && !SWITCHES.iter().any(|start| previous.starts_with(start));
+            let is_value = (may_be_value && is_long) || listed("-r -c --experimental-loader", previous);
             if !may_follow || (is_script(word) && !is_value) {
                 break;
             }

@@ -35,7 +35,9 @@ fn check(
                 "{argument} could set a parameter of {other}; the tool must list the `members` of {argument}"
             ));
         }
-        its.members.iter().for_each(|member| taken.reserve(member, format!("a member of {other}")));
+        its.members
+            .iter()
+            .for_each(|member| taken.reserve(member, format!("a member of {other}, even if that is omitted")));
     }
     present(members).try_for_each(|(name, _)| match is_open || settings.members.contains(name) {
         true => taken.check(name).and_then(|()| taken.check_parents(name)),
