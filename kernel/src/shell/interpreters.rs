@@ -39,7 +39,7 @@ const INTERPRETERS: [(&str, &str, &str); 14] = [
 /// Options whose value is a script that runs first.
 const PRELOADS: &str = "--require --import --loader --experimental-loader --preload";
 
-/// How the common long options without a value begin. Any other may have a script as its value.
+/// Prefixes of common long options that take no value. Any other may have a script as its value.
 const SWITCHES: [&str; 8] =
     ["--no-", "--allow-", "--enable-", "--experimental-", "--inspect", "--trace-", "--transpile-only", "--bun"];
 
@@ -105,8 +105,10 @@ impl Analysis<'_> {
                 self.may_enter(directory, &mut inside)?;
             }
         }
-        if listed("node nodejs tsx ts-node bun deno babel-node vite-node zx jiti esno", family) {
+        if !is_python {
             names.extend(Options::of(arguments, PRELOADS).values(PRELOADS));
+        }
+        if listed("node nodejs tsx ts-node bun deno babel-node vite-node zx jiti esno", family) {
             let implied = state.variables.get("NODE_OPTIONS").map_or("", |value| &**value);
             self.spend(implied.len())?;
             names.extend(implied.split([' ', '=', '"']).filter(|word| word.starts_with("./") || is_script(word)));

@@ -34,7 +34,8 @@ fn workspace(project: &str, home: &str) -> Value {
             inside("new-tool"): "#!/usr/bin/env python3\n1", inside("new-push"): "git pu\\\nsh", inside("new-half"): "git pu",
             inside("new-outer.sh"): "#!/bin/bash\n./new-push", inside("new-self"): "./new-self", inside("new-large"): {"changed": "1"},
             inside("new-check"): "#!/bin/sh -e\ncargo test \"$@\"", inside("new-program"): "", inside("new-sum.awk"): "{n += $1}",
-            inside("new.sql"): "1", inside("new-relative"): "cd \"$(dirname \"$0\")\" && ./scripts/lint.sh",
+            inside("new.sql"): "1", inside("new.rb"): "1", inside("new.php"): "1",
+            inside("new-relative"): "cd \"$(dirname \"$0\")\" && ./scripts/lint.sh",
             inside("new-admin"): "assent disconnect", inside("new-disguised"): "#!/usr/bin/env -S perl -x sh\nls",
         },
         "links": {
