@@ -126,7 +126,7 @@ async fn backed_up(cluster: &Cluster) {
 /// Puts a sample into a folder, with certificates that are not at their end and ports that are free here.
 fn unpack(sample: &Path, folder: &Path) -> Cluster {
     assert!(Command::new("tar").arg("-xzf").arg(sample).arg("-C").arg(folder).status().unwrap().success());
-    // As an operator confirms the clock after downtime. Otherwise pruning waits for a hundredth of the sample's age.
+    // Confirm the clock, as an operator would after downtime. Otherwise pruning waits for a hundredth of the sample's age.
     let _absent_in_older_samples = fs::remove_file(folder.join("n1/data/node/confirmed-time"));
     let binaries = Binaries::find().unwrap();
     let saved: Value = serde_json::from_slice(&fs::read(folder.join("cluster.json")).unwrap()).unwrap();

@@ -22,7 +22,9 @@ pub(super) fn list(
         return Err(ApiError::forbidden("only approvers, tenant admins, auditors and operators may list signers"));
     }
     if tenant.is_system() || state.get(&StateKey::Tenant(tenant.clone())).is_none() {
-        return Err(ApiError::not_found("signers belong to a tenant; name one that exists"));
+        return Err(ApiError::not_found(
+            "signers belong to a tenant; name one that exists, or use an approver's credential",
+        ));
     }
     let record = SignersRecord::with(state, tenant, SignersRecord::clone);
     let signers = &record.signers;

@@ -53,6 +53,6 @@ pub enum ErasureError {
     #[error("this credential may not read entry {0}")]
     Unreadable(u64),
     /// The position of an entry, and the position and commitment of the payload whose erasure it does not record.
-    #[error("NOT VALID: entry {0} is not the erasure of payload {2} of entry {1}")]
+    #[error("NOT VALID: entry {0} is not the erasure of payload {2} of entry {1}; after a restore, repeat the erasure")]
     NotErased(u64, u64, Hash),
 }

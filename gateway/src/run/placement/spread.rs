@@ -37,7 +37,7 @@ fn check(
         }
         its.members
             .iter()
-            .for_each(|member| taken.reserve(member, format!("a member of {other}, even if that is omitted")));
+            .for_each(|member| taken.reserve(member, format!("a member of {other} (reserved even when omitted)")));
     }
     present(members).try_for_each(|(name, _)| match is_open || settings.members.contains(name) {
         true => taken.check(name).and_then(|()| taken.check_parents(name)),
