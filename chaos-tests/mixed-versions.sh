@@ -9,13 +9,7 @@ directory=
 if [ -d "${1:-}" ]; then directory="$(cd "$1" && pwd)"; fi
 cd "$(dirname "$0")/.."
 if [ -z "$directory" ]; then
-    commit="$(git rev-parse --verify "${1:-$(cat tests/compat/release)}^{commit}")"
-    old="${CARGO_TARGET_DIR:-target}/older/$commit"
-    test -d "$old" || git clone --quiet --no-checkout . "$old"
-    git -C "$old" checkout --quiet "$commit"
-    env -u ROCKSDB_LIB_DIR -u ASSENT_ROCKSDB_DIR CARGO_TARGET_DIR="$old/target" \
-        cargo build --manifest-path "$old/Cargo.toml" --workspace --bins --features assent-verifier/replay
-    directory="$(cd "$old/target/debug" && pwd)"
+    directory="$(tests/compat/build.sh "${1:-}")/target/debug"
 fi
 # Selecting the workspace builds the current programs too.
 ASSENT_OLD_PROGRAMS="$directory" cargo test --workspace --features assent-verifier/replay --test it -- \

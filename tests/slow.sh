@@ -70,6 +70,7 @@ image() {
 }
 
 kubernetes() {
+    local previous
     need_mounts
     [[ -d /sys/fs/cgroup/memory ]] || skip "needs cgroup v1"
     has containerd runc iptables ip busybox openssl curl /usr/lib/cni/ptp ||
@@ -84,7 +85,9 @@ kubernetes() {
     scripts/image.py "$target/assent.tar" "$release"
     tests/kubernetes/identity.py "$target/kube-identity" "$release"
     tests/kubernetes/first.sh "$first_image"
-    tests/kubernetes/test.py "$target/kube" "$target/assent.tar" "$release" "$first_image/first.tar" "$first_image/target/debug"
+    previous=$(tests/compat/build.sh)
+    "$previous/scripts/image.py" "$previous/target/assent.tar" "$previous/target/debug" localhost/assent:previous
+    tests/kubernetes/test.py "$target/kube" "$target/assent.tar" "$release" "$first_image/first.tar" "$first_image/target/debug" "$previous"
 }
 
 case $1 in

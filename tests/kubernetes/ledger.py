@@ -22,6 +22,7 @@ class Ledger:
 
     def __init__(self, cluster: Cluster, programs: Path, name: str) -> None:
         self.cluster, self.programs, self.name = cluster, programs, name
+        self.chart = CHART
         self.origin = f"ledger.example/{name}"
         self.folder = cluster.folder / name
         self.pods = [f"{name}-{number}" for number in range(NODES)]
@@ -97,7 +98,7 @@ class Ledger:
         }
         file = self.folder / "values.yaml"
         file.write_text(json.dumps(values))
-        self.cluster.run("helm", command, self.name, CHART, "--namespace", self.name, "--values", file, *options)
+        self.cluster.run("helm", command, self.name, self.chart, "--namespace", self.name, "--values", file, *options)
 
     def create_claim(self, name: str) -> None:
         room = {"requests": {"storage": "1Gi"}}

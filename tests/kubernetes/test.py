@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """Runs the chart on a real Kubernetes on this machine, under load, and takes away what a cluster takes away now and then:
 
-    test.py FOLDER IMAGE PROGRAMS FIRST_IMAGE FIRST_PROGRAMS
+    test.py FOLDER IMAGE PROGRAMS FIRST_IMAGE FIRST_PROGRAMS PREVIOUS
 
 FOLDER is for everything that is kept, until the next run. IMAGE is an archive that `make image` wrote of the programs in PROGRAMS;
-FIRST_IMAGE and FIRST_PROGRAMS are what `first.sh` makes, to upgrade from. After each step every receipt that a client ever got is held
-against the archive; what is printed is how long nobody got an answer meanwhile. Needs root.
+FIRST_IMAGE and FIRST_PROGRAMS are what `first.sh` makes, to upgrade from. PREVIOUS is a checkout of the last release, with its programs
+in target/debug and their image in target/assent.tar. After each step, the test verifies every receipt against the archive, and prints the
+longest time without a response. Needs root.
 """
 
 from __future__ import annotations
@@ -25,7 +26,9 @@ from pathlib import Path
 
 from cluster import HERE, Cluster, Failure, until
 from console import Console
-from ledger import NODES_MAX, Ledger
+from ledger import CHART, NODES_MAX, ROOT, Ledger
+
+PREVIOUS_IMAGE = "target/assent.tar"
 
 
 def name_of(image: Path) -> str:
@@ -139,6 +142,18 @@ class Scenario:
             self.ledger.helm("upgrade", self.image)
             self.ledger.rolled_out()
 
+    def roll_back(self) -> None:
+        with self.step("roll back"):
+            self.ledger.cluster.run("helm", "rollback", self.ledger.name, "--namespace", self.ledger.name)
+            self.ledger.rolled_out()
+
+    def activate_kernel(self) -> None:
+        newest = max(self.ledger.nodes()[0]["kernel_versions"])
+        with self.step(f"activate kernel version {newest}"):
+            self.ledger.assent("kernel", "activate", str(newest))
+            until("activation", lambda: all(node["kernel_version"] == newest for node in self.ledger.nodes()))
+            time.sleep(10)
+
     def enable_console(self) -> None:
         with self.step("enable the console, the rehearsal and the audit"):
             self.console.prepare()
@@ -230,8 +245,25 @@ class Scenario:
                 raise Failure(f"the restored ledger is shorter than the lost one: {after}")
 
 
-def run(cluster: Cluster, image: Path, programs: Path, first: Path, first_programs: Path) -> None:
-    cluster.up(image, first)
+def upgrade_from_release(cluster: Cluster, image: Path, programs: Path, previous: Path) -> None:
+    """Starts from the last release's own chart, image and programs."""
+    scenario = Scenario(Ledger(cluster, previous / "target/debug", "released"), name_of(previous / PREVIOUS_IMAGE))
+    scenario.ledger.chart = previous / CHART.relative_to(ROOT)
+    scenario.install()
+    scenario.begin()
+    scenario.image, scenario.ledger.chart, scenario.ledger.programs = name_of(image), CHART, programs
+    scenario.upgrade()
+    scenario.roll_back()
+    scenario.upgrade()
+    scenario.activate_kernel()
+    scenario.rest()
+    scenario.ledger.uninstall()
+
+
+def run(cluster: Cluster, image: Path, programs: Path, first: Path, first_programs: Path, previous: Path) -> None:
+    cluster.up(image, first, previous / PREVIOUS_IMAGE)
+    upgrade_from_release(cluster, image, programs, previous)
+
     upgraded = Scenario(Ledger(cluster, first_programs, "upgraded"), name_of(image))
     upgraded.install_first(name_of(first))
     upgraded.begin()
@@ -266,7 +298,7 @@ def run(cluster: Cluster, image: Path, programs: Path, first: Path, first_progra
 
 
 def main() -> None:
-    if len(sys.argv) != 6:
+    if len(sys.argv) != 7:
         raise SystemExit(__doc__)
     folder, *rest = (Path(word).absolute() for word in sys.argv[1:])
     cluster = Cluster(folder)
