@@ -1,5 +1,5 @@
-//! Finds out whether a policy checks a parameter under another name than the caller's: servers read `amount[]` as `amount`, and PHP reads
-//! `a.b` as `a_b`.
+//! Finds out whether a policy checks a parameter under another name than the caller's: servers read `amount[]` as `amount`, PHP reads
+//! `a.b` as `a_b`, and Spring clears `a` if it gets `_a`.
 //!
 //! An agent's credential cannot read the policy, so two dry runs probe it. One adds the other names to the call, also in other letter cases,
 //! which the kernel denies if the policy uses the name. The other adds as many meaningless names. The call passes only if the results
@@ -8,8 +8,10 @@
 use std::collections::BTreeSet;
 
 use assent_sdk::guard::{ARGUMENTS_BYTES_MAX, Guard, Scope, policy_name};
+use assent_sdk::json::fold;
 use assent_sdk::{Client, v1};
 
+use super::names;
 use super::styles::present;
 use crate::arguments::{Argument, Arguments};
 
@@ -23,6 +25,8 @@ const FIRST_POLICY_CODE: u32 = 200;
 /// The end of a denial's detail if a closed schema lacks an argument.
 const UNDECLARED: &str = "`: the tool declares no such argument";
 
+const REMEDY: &str = "list the parameters in the tool's `arguments`, or in an object's `members` or `fields`";
+
 /// The arguments of the two dry runs for one object.
 pub struct Aliases {
     /// The names that have others.
@@ -31,12 +35,31 @@ pub struct Aliases {
     control: Arguments,
     /// The number of added names, and the bytes of all names tried and values added.
     added: (usize, usize),
+    /// Whether one of the other names has no letter case, so that no dry run reveals its use.
+    is_caseless: bool,
 }
 
-/// The starts of a dotted name: some frameworks read `a.b` as `a[b]`.
-fn parents(name: &str) -> impl Iterator<Item = &str> {
-    let first = name.split('[').next().unwrap_or_default();
-    first.match_indices('.').filter_map(|(at, _)| first.get(..at)).filter(|start| !start.is_empty())
+/// The other parameters that a name may change: some frameworks read `a.b` as `a[b]`, and Spring clears `a` if it gets `_a`.
+fn affected<'a>(name: &'a str, cleared: Option<&'a str>) -> impl Iterator<Item = String> {
+    let parents = [name].into_iter().chain(cleared).flat_map(|name| {
+        let first = name.split('[').next().unwrap_or_default();
+        first.match_indices('.').filter_map(|(at, _)| first.get(..at)).filter(|start| !start.is_empty())
+    });
+    parents.chain(cleared).map(str::to_owned).chain(cleared.into_iter().flat_map(other_names))
+}
+
+/// Spring ignores `_a` beside an `a`.
+fn cleared<'a>(object: &Arguments, name: &'a str) -> Option<&'a str> {
+    names::cleared(name).filter(|cleared| !has(object, cleared))
+}
+
+/// The arguments that are objects, with their names, and then the arguments themselves.
+pub(super) fn objects(arguments: &Arguments) -> impl Iterator<Item = (Option<&str>, &Arguments)> {
+    let inner = present(arguments).filter_map(|(name, value)| match value {
+        Argument::Object(members) => Some((Some(name.as_str()), members)),
+        _ => None,
+    });
+    inner.chain([(None, arguments)])
 }
 
 fn has(arguments: &Arguments, name: &str) -> bool {
@@ -89,30 +112,28 @@ impl Aliases {
         arguments: &Arguments,
         is_parameter: impl Fn(Option<&str>, &str) -> bool,
     ) -> Result<Vec<Aliases>, String> {
-        let objects = present(arguments).filter_map(|(name, value)| match value {
-            Argument::Object(members) => Some((Some(name.as_str()), members)),
-            _ => None,
-        });
         let mut all = Vec::new();
-        for (parent, object) in objects.chain([(None, arguments)]) {
-            let chosen =
-                present(object).filter(|(name, _)| name.contains(['[', '.', ' ']) && is_parameter(parent, name));
-            let chosen: Vec<_> = chosen.collect();
+        for (parent, object) in objects(arguments) {
+            let has_others = |name: &str| name.contains(['[', '.', ' ']) || cleared(object, name).is_some();
+            let chosen: Vec<_> =
+                present(object).filter(|(name, _)| has_others(name) && is_parameter(parent, name)).collect();
             if chosen.is_empty() {
                 continue;
             }
             let names = chosen.iter().map(|(name, _)| (*name).clone()).collect();
-            let mut found = Aliases { names, probe: arguments.clone(), control: arguments.clone(), added: (0, 0) };
+            let mut found = Aliases {
+                names,
+                probe: arguments.clone(),
+                control: arguments.clone(),
+                added: (0, 0),
+                is_caseless: false,
+            };
             for (name, value) in &chosen {
                 found.add(parent, other_names(name), &sample(value))?;
             }
-            // These come last, because a name keeps its first value. Beside an `a` that the policy has seen, `a.b` is a separate parameter.
+            // These come last, because a name keeps its first value.
             for (name, value) in &chosen {
-                found.add(
-                    parent,
-                    parents(name).filter(|start| !has(object, start)).map(str::to_owned),
-                    &sample(value),
-                )?;
+                found.add(parent, affected(name, cleared(object, name)), &sample(value))?;
             }
             all.push(found);
         }
@@ -129,11 +150,16 @@ impl Aliases {
             return Ok(());
         };
         let value_bytes = value.to_json().len();
-        for other in others.flat_map(|other| [other.to_uppercase(), other.to_lowercase(), other]) {
+        let spellings = |other: String| {
+            let cases = [other.to_uppercase(), other.to_lowercase()];
+            self.is_caseless |= cases.iter().all(|case| *case == other || fold(case) != fold(&other));
+            cases.into_iter().chain([other])
+        };
+        for other in others.flat_map(spellings) {
             let is_new = !has(probe, &other);
             self.added.1 += other.len() + if is_new { value_bytes } else { 0 };
             if self.added.1 > ARGUMENTS_BYTES_MAX {
-                return Err("too many names have brackets, dots or spaces; list the tool's `arguments`".to_owned());
+                return Err(format!("too many names have brackets, dots, spaces or a leading _; {REMEDY}"));
             }
             if is_new {
                 self.added.0 += 1;
@@ -164,7 +190,7 @@ impl Aliases {
             && control.detail.ends_with(UNDECLARED);
         let is_conclusive = is_evaluated(&control);
         let ruling = |it: &v1::CheckResponse| (it.verdict, it.codes.clone(), it.rules.clone(), it.bundle_hash.clone());
-        if is_closed || (is_conclusive && ruling(&probe) == ruling(&control)) {
+        if is_closed || (is_conclusive && !self.is_caseless && ruling(&probe) == ruling(&control)) {
             return Ok(());
         }
         let names: String = self.names.join(" or ").chars().take(SAMPLE_CHARS).collect();
@@ -172,9 +198,11 @@ impl Aliases {
             let code = control.codes.first().map_or("", |code| &code.name);
             return Err(format!("the policy could not be checked for other names of {names}: a dry run got {code}"));
         }
+        if self.is_caseless {
+            return Err(format!("other names of {names} have no letter case, so they cannot be checked; {REMEDY}"));
+        }
         Err(format!(
-            "the service may read {names} as a parameter that the policy checks under another name; use that name, \
-             or list the tool's `arguments`"
+            "the service may read {names} as a parameter that the policy checks under another name; use the policy's name, or {REMEDY}"
         ))
     }
 }
@@ -189,11 +217,12 @@ mod tests {
             ("a[]", "a"),
             ("a.b c", "a a_b_c"),
             ("a.0", "a a_0"),
+            ("_a.b", "_a _a_b a a.b a_b"),
             ("a[b]", "a a[] a[b][]"),
             ("a.b[]", "a a.b a_b a_b[]"),
             ("a[0][b]", "a a[0] a[0][] a[0][b][] a[] a[][b]"),
         ] {
-            let found: BTreeSet<_> = other_names(name).chain(parents(name).map(str::to_owned)).collect();
+            let found: BTreeSet<_> = other_names(name).chain(affected(name, names::cleared(name))).collect();
             assert_eq!(Vec::from_iter(found).join(" "), others);
         }
         let deep = Arguments([(format!("a{}", "[b]".repeat(80_000)), Argument::Bool(true))].into());

@@ -19,8 +19,8 @@ use crate::arguments::{Argument, Arguments};
 use crate::config::placement::{ArgumentSettings, Place, Style};
 use crate::config::tools::HttpSettings;
 use crate::url_template::UrlTemplate;
-use aliases::Aliases;
-use names::{Variables, argument_header, check_parameter, header_key};
+use aliases::{Aliases, objects};
+use names::{Variables, argument_header, check_chosen_name, check_parameter, header_key};
 use styles::{Pairs, check_member, joined, present};
 
 /// The format of a body.
@@ -156,25 +156,49 @@ impl Placement {
         Ok(filled)
     }
 
-    /// The other names under which a server may read the parameters whose names the caller chooses.
-    pub fn aliases(&self, arguments: &Arguments) -> Result<Vec<Aliases>, String> {
+    /// Whether an argument, or its member, is sent as a parameter whose name the caller chooses.
+    fn is_chosen(&self, parent: Option<&str>, name: &str) -> bool {
         let is_form = self.format == BodyFormat::Form;
         let Some(listed) = &self.listed else {
-            let is_sent = |name: &str| (is_form || !self.may_have_body) && !self.placeholders.contains(name);
-            return Aliases::of(arguments, |parent, name| parent.is_none() && is_sent(name));
+            return parent.is_none() && (is_form || !self.may_have_body) && !self.placeholders.contains(name);
         };
-        Aliases::of(arguments, |parent, name| {
-            parent.and_then(|parent| listed.get(parent)).is_some_and(|settings| match settings.place {
-                Place::Query | Place::Field => settings.style == Some(Style::Repeat) && settings.members.is_empty(),
-                Place::Body => is_form && !settings.fields.contains_key(name),
-                _ => false,
-            })
+        parent.and_then(|parent| listed.get(parent)).is_some_and(|settings| match settings.place {
+            Place::Query | Place::Field => settings.style == Some(Style::Repeat) && settings.members.is_empty(),
+            Place::Body => is_form && !settings.fields.contains_key(name),
+            _ => false,
         })
+    }
+
+    /// The other names under which a server may read the parameters whose names the caller chooses.
+    pub fn aliases(&self, arguments: &Arguments) -> Result<Vec<Aliases>, String> {
+        // The request fails anyway for an invalid name, with a clearer error.
+        Aliases::of(arguments, |parent, name| self.is_chosen(parent, name) && check_chosen_name(name).is_ok())
+    }
+
+    /// Checks that no name that the caller chooses extends a parameter of the URL, or clears a listed one.
+    fn check_chosen(&self, fixed: &Variables, arguments: &Arguments) -> Result<(), String> {
+        let mut listed = Variables::default();
+        for (argument, its) in
+            self.listed.iter().flatten().filter(|(_, its)| matches!(its.place, Place::Query | Place::Field))
+        {
+            let is_spread =
+                its.style == Some(Style::Repeat) && matches!(arguments.get(argument), Some(Argument::Object(_)));
+            let names = its.members.iter().chain((!is_spread).then_some(its.name.as_ref().unwrap_or(argument)));
+            names.for_each(|name| listed.reserve(name, String::new()));
+        }
+        for (parent, object) in objects(arguments) {
+            for (name, _) in present(object).filter(|(name, _)| self.is_chosen(parent, name)) {
+                check_chosen_name(name)?;
+                fixed.check_parents(name).and_then(|()| listed.check_marker(name))?;
+            }
+        }
+        Ok(())
     }
 
     /// The request of a call. `url` has its placeholders filled.
     pub fn request(&self, url: Url, arguments: &Arguments) -> Result<Request, String> {
         let mut pairs = Pairs { variables: fixed_variables(&url), ..Pairs::default() };
+        self.check_chosen(&pairs.variables, arguments)?;
         let Some(listed) = &self.listed else { return self.by_method(url, arguments, pairs) };
         // Dropping it could turn the dry run that the policy allowed into a real one.
         let is_unlisted = |name: &&String| !listed.contains_key(*name) && !self.placeholders.contains(*name);

@@ -60,6 +60,19 @@ pub fn check_parameter(name: &str) -> Result<(), String> {
     Variables::default().check(name)
 }
 
+/// The same for a name that the caller chooses. Only the tool can say that its service does not read `.a` as `a`.
+pub fn check_chosen_name(name: &str) -> Result<(), String> {
+    if name.starts_with('.') {
+        return Err(format!("servers may ignore the leading dot of the parameter name {name:?}"));
+    }
+    check_parameter(name)
+}
+
+/// The parameter that Spring clears if it gets this one instead.
+pub fn cleared(name: &str) -> Option<&str> {
+    name.strip_prefix('_').filter(|rest| !rest.is_empty())
+}
+
 /// The variables that a request sets, each with its origin. Frameworks merge the query and the body.
 #[derive(Default, Clone)]
 pub struct Variables(BTreeMap<Vec<String>, String>);
@@ -92,6 +105,13 @@ impl Variables {
             Some(origin) => Err(format!("the service may read the parameter {name} as a part of {origin}")),
             None => Ok(()),
         }
+    }
+
+    /// Checks that the name would make Spring clear none of the parameters.
+    pub fn check_marker(&self, name: &str) -> Result<(), String> {
+        let Some(cleared) = cleared(name) else { return Ok(()) };
+        let checked = self.check(cleared).and_then(|()| self.check_parents(cleared));
+        checked.map_err(|_| format!("the service may read the parameter {name} as a request to clear {cleared}"))
     }
 
     /// Checks a parameter of a query or form, and adds it.

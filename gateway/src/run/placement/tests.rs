@@ -93,6 +93,7 @@ fn no_second_spelling_sets_a_parameter() {
         "[a_b]",
         "a_b]",
         "!a_b",
+        ".a_b",
         " a_b",
         "a_b\\u0000",
         "_method",
@@ -103,6 +104,10 @@ fn no_second_spelling_sets_a_parameter() {
         assert!(sent("url = 'http://a.test/{a_b}'", &arguments).is_err(), "{other}");
         assert!(sent("url = 'http://a.test/?a_b=1'", &format!(r#"{{"{other}":5000}}"#)).is_err(), "{other}");
     }
+    fails("url = 'http://a.test/?account=1'", r#"{"account.id":2}"#, "part of the tool's URL");
+    assert!(sent("url = 'http://a.test/?format=json'", r#"{"_format":1}"#).is_ok());
+    let declared = "arguments = { type = 'query', q = { in = 'query', style = 'repeat', members = ['_type'] } }";
+    assert_eq!(sent(declared, r#"{"q":{"_type":1}}"#).unwrap(), "/?_type=1");
     fails(FORM, r#"{"a[b]":1,"a[b][]":5000}"#, "already set");
     fails(&whole, r#"{"b":{"amount[]":5000}}"#, "bracket");
     fails("method = 'POST'", r#"{"_method":"DELETE"}"#, "method");
@@ -139,6 +144,9 @@ fn a_parameter_belongs_to_one_object() {
     assert_eq!(sent(&tool, r#"{"f":{"status":1},"o":{"page.size":2}}"#).unwrap(), "/?status=1&page.size=2");
     fails(&tool, r#"{"f":{"force":1}}"#, "no member force");
     fails(&tool, r#"{"o":{"Status":1}}"#, "a member of f");
+    assert_eq!(sent(&tool, r#"{"o":{"_":1,"_o":2}}"#).unwrap(), "/?_=1&_o=2");
+    fails(&tool, r#"{"o":{"_status":1}}"#, "clear status");
+    fails(&tool, r#"{"o":{"_Status.x":1}}"#, "clear Status.x");
     fails(&tool, r#"{"o":{"status.0":1}}"#, "a member of f");
     fails(&(spread("f", "") + &spread("o", "")), r#"{"o":{"status":1}}"#, "list the `members`");
     fails(&(tool.clone() + &spread("g", ", members = ['status']")), r#"{"g":{"status":1}}"#, "a member of f");
