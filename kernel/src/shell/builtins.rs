@@ -53,7 +53,7 @@ impl Analysis<'_> {
             "set" | "shift" => self.set_arguments(None, &mut state)?,
             "let" => self.evaluate(&arguments.join(" "), &mut state)?,
             "test" | "[" => self.refuse_subscripts(arguments)?,
-            "printf" => self.forget(&Options::leading(arguments, "-v").0.values("-v"), &mut state)?,
+            "printf" => self.forget(&Options::leading(arguments, "-v").0.values("-v"), false, &mut state)?,
             "mapfile" | "readarray" if options.has("-C") => self.unparsed()?,
             _ if listed(DECLARATIONS, name) => {
                 self.is_opaque |= name == "readonly" || options.has("-n -r -i -l -u -c");
@@ -62,7 +62,7 @@ impl Analysis<'_> {
                         self.refuse_subscripts(core::slice::from_ref(word))?;
                         self.assign(word, &mut state)?;
                     } else if name != "export" {
-                        self.forget(&[word], &mut state)?;
+                        self.forget(&[word], false, &mut state)?;
                     }
                 }
             }
@@ -73,7 +73,7 @@ impl Analysis<'_> {
                 let names = arguments.iter().map(String::as_str).filter(|word| is_identifier(word));
                 let names: Vec<&str> =
                     names.chain(options.values("-a")).chain(options.operands).filter(is_name).collect();
-                self.forget(&names, &mut state)?;
+                self.forget(&names, name == "unset", &mut state)?;
                 let read = Options::of(arguments, "-d");
                 let is_plain =
                     name == "read" && read.flags.iter().all(|(flag, value)| flag == "-r" || *value == Some(""));
@@ -87,12 +87,12 @@ impl Analysis<'_> {
     }
 
     /// Makes the values of variables unknown.
-    fn forget(&mut self, names: &[&str], state: &mut State) -> Parsed<()> {
+    fn forget(&mut self, names: &[&str], is_unset: bool, state: &mut State) -> Parsed<()> {
         for name in names {
             self.refuse_subscripts(&[(*name).to_owned()])?;
             self.is_opaque |= !is_literal(name);
             let name = name.split('[').next().unwrap_or_default();
-            self.add(Part { assigns: vec![name.to_owned()], ..Part::default() }, state)?;
+            self.note_assignment(name, &if is_unset { String::new() } else { TEXT.into() }, state)?;
             self.set(name, TEXT.into(), state)?;
         }
         Ok(())

@@ -6,6 +6,7 @@ use super::flow::{Analysis, Exits, State, Stdin};
 use super::limits::{COMMAND_STEPS, ITEM_STEPS};
 use super::options::operands;
 use super::output::is_listing;
+use super::preloads::{arguments_load_code, loads_code};
 use super::syntax::{Parsed, Redirect, Target};
 use super::text::{NAME, TEXT, WORDS, base_name, is_identifier, is_literal, is_one_word, listed};
 use super::words::{Piece, Word};
@@ -103,12 +104,19 @@ impl Analysis<'_> {
             Some(name) => (name, self.variable(name, state) + value),
             None => (name, value.to_owned()),
         };
-        self.add(Part { assigns: vec![name.to_owned()], ..Part::default() }, state)?;
+        self.note_assignment(name, &value, state)?;
         if listed(COMMAND_VARIABLES, &name.to_lowercase()) && !value.is_empty() {
             let line = format!("{} {NAME}", value.trim_start_matches(['|', '!']));
             self.with_stdin(Stdin::Pipe(None), |this| this.inner_line(name, &line, state))?;
         }
         self.set(name, value.replace(WORDS, TEXT.encode_utf8(&mut [0; 4])), state)
+    }
+
+    pub(super) fn note_assignment(&mut self, name: &str, value: &str, state: &State) -> Parsed<()> {
+        self.add(
+            Part { assigns: vec![name.to_owned()], has_inline_code: loads_code(name, value), ..Part::default() },
+            state,
+        )
     }
 
     /// Visits a line that a program passes to a shell.
@@ -189,6 +197,9 @@ impl Analysis<'_> {
         };
         if written.contains('/') {
             self.touch(&mut part, written, RUN, &state)?;
+        }
+        if arguments_load_code(&part.program, arguments) {
+            self.add(Part { has_inline_code: true, ..part.clone() }, &state)?;
         }
         self.run_program(&part, &state)?;
         let function = self.functions.get(written).cloned();

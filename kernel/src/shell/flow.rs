@@ -213,7 +213,7 @@ impl<'a> Analysis<'a> {
     /// Sets a variable in a loop or an expression. That is a part if the name may be one of the environment, such as `PATH`.
     pub(super) fn bind(&mut self, name: &str, value: String, state: &mut State) -> Parsed<()> {
         if name.len() > 2 && !name.contains(|c: char| c.is_ascii_lowercase()) {
-            self.add(Part { assigns: vec![name.to_owned()], ..Part::default() }, state)?;
+            self.note_assignment(name, &value, state)?;
         }
         self.set(name, value, state)
     }

@@ -7,7 +7,7 @@ use super::syntax::Parsed;
 use super::text::{NAME, TEXT, base_name, is_literal, listed};
 
 const COMMANDS: &str = "rm rimraf shred git gh sudo sh bash zsh curl wget nc ssh scp npm npx pnpm yarn pip pip3 python \
-    python3 node tsx ts-node vite-node babel-node zx jiti esno nodemon pm2 streamlit torchrun bun deno php perl ruby cat cp mv tee sed dd chmod find kill pkill killall docker kubectl terraform";
+    python3 node tsx tsnd vite-node babel-node zx jiti esno nodemon pm2 streamlit torchrun bun deno php perl ruby cat cp mv tee sed dd chmod find kill pkill killall docker kubectl terraform";
 /// `assent` is also the name of a package or a directory, so it only counts before one of these.
 const ASSENT_COMMANDS: &str = "approval policy connect disconnect hook kill-switch credential budget local";
 /// Programs whose arguments are often the names of other programs, or text about them.
@@ -34,7 +34,10 @@ fn is_command(first: &str, second: &str) -> bool {
         return listed("-c -lc -ec -ic -C --no-pager", second);
     }
     let is_python = name.starts_with("python3.") || (listed("uv poetry", name) && second == "run");
-    listed(COMMANDS, name) || is_python || (name == "assent" && listed(ASSENT_COMMANDS, second))
+    listed(COMMANDS, name)
+        || is_python
+        || name.starts_with("ts-node")
+        || (name == "assent" && listed(ASSENT_COMMANDS, second))
 }
 
 impl Analysis<'_> {

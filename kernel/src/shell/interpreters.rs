@@ -2,8 +2,8 @@
 
 use super::Part;
 use super::flow::{Analysis, State, Stdin};
+use super::invocation::{Invocation, is_stream};
 use super::options::{Options, operands};
-use super::scripts::is_script;
 use super::syntax::Parsed;
 use super::text::{WORDS, base_name, is_unknown, listed};
 use super::workspace::RUN;
@@ -20,8 +20,12 @@ const INTERPRETERS: [(&str, &str, &str); 14] = [
     ),
     ("deno", "--eval", ""),
     ("perl raku", "-e -E", "-I -M -m"),
-    ("ruby jruby irb", "-e", "-I -r -C"),
-    ("php", "-r -B -R -E", "-d -c -f -S"),
+    ("ruby jruby irb", "-e", "-I -r -C -X -E"),
+    (
+        "php",
+        "-r -B -R -E --run --process-begin --process-code --process-end",
+        "-d -c -f -F -S -t -z --file --process-file",
+    ),
     (
         "lua luajit julia rscript r osascript groovy scala elixir swift ghc racket clojure clj bb kotlin octave",
         "-e -E --eval",
@@ -36,18 +40,6 @@ const INTERPRETERS: [(&str, &str, &str); 14] = [
     ("cmd", "", ""),
 ];
 
-/// Options whose value is a script that runs first.
-const PRELOADS: &str = "--require --import --loader --experimental-loader --preload";
-
-/// Prefixes of common long options that take no value. Any other may have a script as its value.
-const SWITCHES: [&str; 8] =
-    ["--no-", "--allow-", "--enable-", "--experimental-", "--inspect", "--trace-", "--transpile-only", "--bun"];
-
-/// Whether a script's name stands for standard input or a pipe.
-fn is_stream(script: &str) -> bool {
-    script == "-" || script.starts_with("/dev/") || script.starts_with("/proc/")
-}
-
 impl Analysis<'_> {
     /// Visits the part if it is a shell or another interpreter.
     pub(super) fn interpreter(&mut self, part: &Part, state: &State) -> Parsed<bool> {
@@ -56,11 +48,11 @@ impl Analysis<'_> {
             return self.shell(part.clone(), &part.arguments, state).map(|()| true);
         }
         let family = name.split(|c: char| c.is_ascii_digit()).next().unwrap_or_default();
+        let family = if name.starts_with("ts-node") || name == "tsnd" { "ts-node" } else { family };
         let Some((_, code, valued)) = INTERPRETERS.iter().find(|(names, ..)| listed(names, family)) else {
             return Ok(false);
         };
         let (mut own, arguments) = (part.clone(), part.arguments.as_slice());
-        let (options, rest) = Options::leading(arguments, &format!("{code} {valued}"));
         let is_python = code == &"-c";
         // What follows `-m NAME` belongs to the module, which is a program like any other.
         if let Some((module, tail)) = python_module(arguments).filter(|_| is_python) {
@@ -71,58 +63,35 @@ impl Analysis<'_> {
             let command = [&[module.to_owned()], tail].concat();
             return self.through(name, |this| this.command(&command, state.clone())).map(|_| true);
         }
-        let script = rest.first().map(String::as_str);
-        let reads_stdin = script.map_or(!matches!(self.stdin, Stdin::Inherited), is_stream);
-        // An unknown option may have taken the operand as its value, and more options may follow it.
-        let may_be_value = part.operands.first().is_some_and(|(_, may_be_value)| *may_be_value)
-            && script.is_some_and(|word| !word.contains('.'));
-        let is_hidden = script.is_some_and(|word| word.contains(WORDS) || is_unknown(base_name(word)));
-        let loads_code = options
-            .flags
-            .iter()
-            .filter_map(|(_, value)| *value)
-            .any(|value| value.starts_with("data:") || value.contains([';', ' ']));
-        own.has_inline_code = options.has(code)
-            || reads_stdin
-            || is_hidden
-            || loads_code
-            || (may_be_value && family != "bun" && Options::of(arguments, "").has(code))
-            || (family == "deno" && (matches!(script, Some("eval" | "repl")) || rest.iter().any(|word| word == "-")))
-            || family == "cmd";
-        if let Some(script) = script.filter(|_| !own.has_inline_code) {
-            self.touch(&mut own, script, RUN, state)?;
+        let invocation = Invocation::new(family, arguments, code, valued);
+        own.has_inline_code = invocation.has_inline_code(part, !matches!(self.stdin, Stdin::Inherited));
+        if !own.has_inline_code {
+            for script in invocation.rest.first().map(String::as_str).into_iter().chain(invocation.named_scripts()) {
+                self.touch(&mut own, script, RUN, state)?;
+            }
         }
-        // Tests and syntax checks are not scripts.
-        let checks = [("node", "--test --check -c"), ("tsx", "--test"), ("php", "-l"), ("ruby", "-c")];
-        let only_checks = checks.iter().any(|(name, flags)| *name == family && options.has(flags));
-        let mut names = script_candidates(arguments, rest);
-        names.retain(|_| !only_checks);
         let mut inside = state.clone();
         if let Some((_, option)) =
-            [("bun ts-node", "--cwd"), ("ruby", "-C")].iter().find(|(names, _)| listed(names, family))
+            [("bun ts-node", "--cwd --dir"), ("ruby jruby", "-C -X")].iter().find(|(names, _)| listed(names, family))
         {
             for directory in Options::of(arguments, option).values(option) {
                 self.may_enter(directory, &mut inside)?;
             }
         }
-        if !is_python {
-            names.extend(Options::of(arguments, PRELOADS).values(PRELOADS));
-        }
-        if listed("node nodejs tsx ts-node bun deno babel-node vite-node zx jiti esno", family) {
-            let implied = state.variables.get("NODE_OPTIONS").map_or("", |value| &**value);
-            self.spend(implied.len())?;
-            names.extend(implied.split([' ', '=', '"']).filter(|word| word.starts_with("./") || is_script(word)));
-        }
-        for name in names.into_iter().chain(options.values("-r -f -File")) {
+        for name in invocation.scripts() {
             let endings = if is_python { "/__main__.py" } else { ".js .ts .rb /index.js /index.ts" };
             own.has_inline_code =
                 own.has_inline_code || self.is_changed((name, name.contains(['.', '/'])), endings, &inside)?;
         }
         self.files(&mut own, arguments, state)?;
-        if listed("perl ruby", family) && options.has("-i") {
-            rest.iter().try_for_each(|file| self.touch(&mut own, file, super::workspace::WRITE, state))?;
+        if listed("perl ruby", family) && invocation.options.has("-i") {
+            invocation.rest.iter().try_for_each(|file| self.touch(&mut own, file, super::workspace::WRITE, state))?;
         }
-        self.add(own, state).map(|()| true)
+        self.add(own, state)?;
+        if let Some(command) = invocation.package_command() {
+            self.through(name, |this| this.command(&command, state.clone()))?;
+        }
+        Ok(true)
     }
 
     fn shell(&mut self, mut part: Part, arguments: &[String], state: &State) -> Parsed<()> {
@@ -182,26 +151,6 @@ impl Analysis<'_> {
         self.is_posix = outer;
         result.map(drop)
     }
-}
-
-/// The operands that may be an interpreter's script. A subcommand, or the value of an unknown option, may precede it.
-fn script_candidates<'a>(arguments: &[String], operands: &'a [String]) -> Vec<&'a str> {
-    let before = arguments.len().checked_sub(operands.len() + 1).and_then(|at| arguments.get(at));
-    let (mut names, mut previous, mut may_follow) = (Vec::new(), before.map_or("", String::as_str), false);
-    for word in operands {
-        if !word.starts_with('-') {
-            names.push(word.as_str());
-            let may_be_value = previous.starts_with('-') && previous != "--" && !previous.contains('=');
-            may_follow |= may_be_value || listed("run watch serve inspect tsx ts-node nodemon zx", word);
-            let is_long = previous.starts_with("--") && !SWITCHES.iter().any(|start| previous.starts_with(start));
-            let is_value = (may_be_value && is_long) || listed("-r -c --experimental-loader", previous);
-            if !may_follow || (is_script(word) && !is_value) {
-                break;
-            }
-        }
-        previous = word;
-    }
-    names
 }
 
 /// The module in `python -m NAME`, and its arguments.
