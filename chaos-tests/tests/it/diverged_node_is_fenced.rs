@@ -68,8 +68,12 @@ async fn a_diverged_node_fences_itself_and_the_others_go_on() {
     for _ in 0..2 {
         load.more(20).await;
         let size = real.cluster.leader_info().await.unwrap().size;
-        let anchored = real.cluster.wait_anchored(size).await.unwrap();
-        assert!(anchored >= size);
+        // Under load, another seal may always be under way, so `wait_anchored` might never return.
+        let until = Instant::now() + Duration::from_secs(30);
+        while real.cluster.leader_info().await.unwrap().last_anchored_size < size {
+            assert!(Instant::now() < until, "size {size} is not anchored after 30 s");
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
     }
     for node in (0..3).filter(|node| *node != diverged) {
         let info = real.cluster.info(node).await.unwrap();

@@ -116,17 +116,23 @@ impl World {
         format!("Bearer {}", token.trim_end())
     }
 
-    /// Without the counts of refusals, which the nodes record a minute later.
+    /// Without the entries that timers add a minute later: counts of refusals, and the expiry of unused tokens.
     async fn size(&mut self) -> u64 {
         let size = self.cluster.leader_info().await.unwrap().size;
-        let request = assent_proto::v1::NewestEntriesRequest {
-            before_seq: size,
-            r#type: "assent.request.refused".into(),
-            ..Default::default()
-        };
-        let refusals =
-            self.cluster.client().unwrap().newest_entries(request, super::payload_readers::deadline()).await.unwrap();
-        size - refusals.collect().await.unwrap().len() as u64
+        let mut timed = 0;
+        for kind in ["assent.request.refused", "assent.token.expired", "assent.expiry.swept"] {
+            let request =
+                assent_proto::v1::NewestEntriesRequest { before_seq: size, r#type: kind.into(), ..Default::default() };
+            let entries = self
+                .cluster
+                .client()
+                .unwrap()
+                .newest_entries(request, super::payload_readers::deadline())
+                .await
+                .unwrap();
+            timed += entries.collect().await.unwrap().len() as u64;
+        }
+        size - timed
     }
 
     /// Every node's process is the one that was started, is ready, and decides a good request.
