@@ -222,6 +222,11 @@ impl Version {
         self.0 >= 13
     }
 
+    /// Case variants of the names that Rego reads are denied, and so are two spellings of one name where the policy computes names.
+    pub(crate) const fn denies_variants_of_all_names(self) -> bool {
+        self.0 >= 13
+    }
+
     /// A restore repeats lost restrictions with an operator's rights.
     pub(crate) const fn lets_restores_operate(self) -> bool {
         self.0 >= 13

@@ -5,6 +5,8 @@
 //! of the rules that use it, and these are only evaluated when two spellings conflict.
 //!
 //! Web frameworks also read `ids` as `ids[]` and `user_id` or `user[id]` as `user.id`. Only a policy for query parameters has such names.
+//!
+//! Where a policy computes names, it may use any name, so of two that differ only by case one may be a variant.
 
 mod fold;
 mod search;
@@ -60,6 +62,8 @@ enum Step {
     Alias(NodeIndex),
     AnyElement,
     AnyMember,
+    /// The policy computes the names of members here. It leads nowhere, and is added only beside [`Step::AnyMember`].
+    Computed,
     /// A second edge for a member whose name has a [`variable`]. It leads nowhere.
     Parameter {
         variable: Box<str>,
@@ -119,6 +123,11 @@ impl SpellingsBuilder {
     /// The place of all members' values.
     pub(super) fn any_member(&mut self, from: NodeIndex) -> NodeIndex {
         self.step(from, Step::AnyMember)
+    }
+
+    /// Says that the policy selects members here by names that are not known. The place must also get [`SpellingsBuilder::any_member`].
+    pub(super) fn computed(&mut self, at: NodeIndex) {
+        self.step(at, Step::Computed);
     }
 
     /// The place of all elements.
@@ -213,7 +222,19 @@ impl CompiledBundle {
     ) -> Result<(), SpellingError> {
         let none = Spellings::default();
         let runtime = runtime.map_or(&none, |runtime| &runtime.spellings);
-        Search::of_policy(&[&tool.spellings, &self.spellings, runtime], tool, (version, work)).run(args)
+        self.search(&[&tool.spellings, &self.spellings, runtime], (tool, args), (version, work))
+    }
+
+    /// Searches these graphs, and then those with the names that Rego reads, which must not exempt a spelling from the others.
+    fn search(
+        &self,
+        graphs: &[&Spellings],
+        (tool, args): (&Tool, &Object),
+        (version, work): (Version, &Work),
+    ) -> Result<(), SpellingError> {
+        Search::of_policy(graphs, tool, (version, work)).run(args)?;
+        let Some(rego) = self.rego.as_ref().filter(|_| version.denies_variants_of_all_names()) else { return Ok(()) };
+        Search::of_rego(&[&[&*rego.spellings], graphs].concat(), tool, (version, work)).run(args)
     }
 
     /// The same for the names of this bundle as the operator's baseline. A tenant cannot hide an argument from the baseline by declaring another
@@ -225,7 +246,7 @@ impl CompiledBundle {
     ) -> Result<(), SpellingError> {
         let none = Spellings::default();
         let (tool, declared) = self.tool(tool.name()).map_or((tool, &none), |own| (own, &own.spellings));
-        Search::of_policy(&[declared, &self.spellings], tool, (version, work)).run(&self.compared(written))
+        self.search(&[declared, &self.spellings], (tool, &self.compared(written)), (version, work))
     }
 
     /// [`CompiledBundle::meets`] for a call that also has no case variant of a name in the lease's constraints.

@@ -153,6 +153,92 @@ fn another_name_of_a_query_parameter_is_denied_from_version_13_on() {
     replays(&world);
 }
 
+/// A `rego` section that denies if the condition holds. `other` is another module of the package.
+fn with_rego(more: &str, other: &str, condition: &str) -> String {
+    let module = format!("package assent\ndefault decision := true\ndecision := false if {{ {condition} }}\n");
+    let other = format!("package assent\n{other}\n");
+    format!("rego: {{modules: [{{file: a.rego, source: {other:?}}}, {{file: b.rego, source: {module:?}}}], {more}}}\n")
+}
+
+#[test]
+fn a_variant_of_a_name_that_rego_reads_is_denied_from_version_13_on() {
+    const PAIR: &str = r#"{"q":{"page":1,"PAGE":2}}"#;
+    const OPEN: &str = "name: open\nversion: 1\ntools: [{name: pay, class: any, action: do, schema: {type: object}}]
+principals: [{subject: agent-1, capabilities: [{class: any, actions: [do]}]}]\n";
+    // The last column says whether the policy may compute the names in `q`.
+    for (more, other, condition, computes) in [
+        ("", "", "input.args.q.amount > 9", false),
+        ("", "", r#"input["args"].q["amount"] > 9"#, false),
+        ("", "import input.args.q", "q.amount > 9", false),
+        ("", "import input as call", "call.args.q.amount > 9", false),
+        ("", "", r#"object.get(input.args.q, "amount", 0) > 9"#, false),
+        ("", "", r#"object.get(input, ["args", "q", "amount"], 0) > 9"#, false),
+        ("input: {call: {given: input.args}}", "", "input.call.given.q.amount > 9", false),
+        ("input: {call: [input.args.q]}", "", "input.call[0].amount > 9", true),
+        ("", "", "args := input.args; args.q.amount > 9", true),
+        ("", "", "input.args[_].amount > 9", true),
+        ("", "import input.args.other as it\nlarge(it) if it.amount > 9", "large(input.args.q)", true),
+        ("", "", r#"key := "q"; object.get(input.args, [key, "amount"], 0) > 9"#, true),
+        ("data: {page: 9}", "given := input.args", "data.assent.given.q.amount > data.page", true),
+        ("", "", "some [input.subject] in [[input.subject]]; input.args.q.amount > 9", true),
+        ("", "", r#"object.get(object.get(input.args, "q", {}), "amount", 0) > 9"#, true),
+        ("", "large(it) if it.amount > 9", "large(input.args.q)", true),
+    ] {
+        let mut world = world_at(12);
+        activate_source(&mut world, &format!("{OPEN}{}", with_rego(more, other, condition)));
+        for inputs in [r#"{"q":{"Amount":10}}"#, PAIR] {
+            assert_eq!(ask(&mut world, "pay", inputs).verdict, Allow, "{condition}");
+        }
+        activate_version(&mut world, 13);
+        denied(&ask(&mut world, "pay", r#"{"q":{"amount":10}}"#), &[RegoDenied]);
+        let expected = "rename or remove `q/Amount`: it differs only by letter case from `amount`";
+        assert_eq!(message(&mut world, "pay", r#"{"q":{"Amount":10}}"#), expected, "{condition}");
+        assert_eq!(ask(&mut world, "pay", r#"{"q":{"amount":1,"Page":1},"Input":1}"#).verdict, Allow, "{condition}");
+        assert_eq!(ask(&mut world, "pay", PAIR).verdict != Allow, computes, "{condition}");
+        replays(&world);
+    }
+}
+
+#[test]
+fn the_names_that_rego_reads_exempt_no_spelling_and_count_in_the_baseline() {
+    let mut world = world_at(13);
+    let rego = with_rego("", "", "input.args.body.Amount < 0; input.args.force; input.args[\"ids[]\"]");
+    activate_source(&mut world, &format!("{SOURCE}{rego}"));
+    denied(&ask(&mut world, "pay", r#"{"body":{"Amount":500}}"#), &[ArgumentsInvalid]);
+    denied(&ask(&mut world, "pay", r#"{"body":{"amount":1},"ids":0}"#), &[ArgumentsInvalid]);
+    // The tool declares this spelling.
+    let forced = r#"{"body":{"amount":1},"Force":true}"#;
+    assert_eq!(ask(&mut world, "pay", forced).verdict, Allow);
+    activate_baseline(&mut world, &format!("name: base\nversion: 1\n{}", with_rego("", "", "input.args.force")));
+    denied(&ask(&mut world, "pay", forced), &[ArgumentsInvalid]);
+}
+
+#[test]
+fn two_spellings_of_a_name_are_denied_from_version_13_on_where_names_are_computed() {
+    let source = "
+name: computed
+version: 1
+tools:
+  - {name: indexed, class: any, action: do, schema: {type: object}}
+  - {name: other, class: any, action: do, schema: {type: object}}
+  - {name: patterned, class: any, action: do, schema: {properties: {q: {patternProperties: {'^a': {maximum: 9}}}}}}
+  - {name: both, class: any, action: do, schema: {properties: {q: {properties: {a: {}, A: {}}, patternProperties: {'^a': {}}}}}}
+principals: [{subject: 'agent-*', capabilities: [{class: any, actions: [do]}]}]
+rules:
+  - {id: large, match: {tool: indexed}, condition: \"['a'].exists(k, args.q[k] > 9)\", decision: deny}
+  - {id: rest, match: {}, decision: allow}";
+    let mut world = world_at(12);
+    activate_source(&mut world, source);
+    let allowed = |world: &mut World| {
+        ["indexed", "patterned", "other", "both"]
+            .map(|tool| ask(world, tool, r#"{"q":{"a":1,"A":10},"r":{"b":1,"B":1}}"#).verdict == Allow)
+    };
+    assert_eq!(allowed(&mut world), [true; 4]);
+    activate_version(&mut world, 13);
+    assert_eq!(allowed(&mut world), [false, false, true, true]);
+    replays(&world);
+}
+
 #[test]
 fn conflicts_of_spellings_are_counted_and_plain_lookups_are_free() {
     let tool = |n| format!("  - {{name: t{n}, class: any, action: do, schema: {{type: object}}}}\n");

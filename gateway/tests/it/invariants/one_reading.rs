@@ -221,6 +221,34 @@ async fn no_other_spelling_of_a_parameter_passes_a_rule() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_other_spelling_of_a_parameter_passes_rego() {
+    // The second policy computes its names, so that no name with another reading is safe.
+    for (condition, knows_names) in
+        [("input.args.amount == 500", true), (r#"some name in ["amount"]; input.args[name] == 500"#, false)]
+    {
+        let module = format!("package assent\ndefault decision := true\ndecision := false if {{ {condition} }}\n");
+        let policy = &format!("rego: {{modules: [{{file: p.rego, source: {module:?}}}]}}");
+        let config =
+            "tools.one.http = { url = 'http://UPSTREAM/say', arguments = { name = 'query', 'page.size' = 'query' } }";
+        let rig = Rig::start(Options { policy, config, ..Options::default() }).await;
+        for (tool, members, runs) in [
+            ("http", r#""amount":500"#, false),
+            ("http", r#""amount":5,"amount.x":500"#, false),
+            ("http", r#""amount[0]":5,"amount[1]":500"#, false),
+            ("http", r#""_amount":"on""#, false),
+            ("http", r#""amount":5,"page":2"#, true),
+            ("http", r#""amount":5,"page.size":2,"_sort":"a""#, knows_names),
+            ("one", r#""page.size":2"#, true),
+        ] {
+            let before = rig.upstream_saw(" /say");
+            let response = rig.call(tool, format!(r#"{{"name":"plain",{members}}}"#)).await;
+            let seen = (response["status"] == "done", rig.upstream_saw(" /say") > before);
+            assert_eq!(seen, (runs, runs), "{condition}, {members}: {response}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_dry_run_that_exceeds_a_limit_clears_no_name() {
     let config = "tools.one.http = { method = 'POST', url = 'http://UPSTREAM/say', arguments = { q = { in = 'query', style = 'repeat' }, pad = 'none' } }";
     let rig = Rig::start(Options { config, ..Options::default() }).await;

@@ -25,6 +25,7 @@ fn visit(expr: &Expr, bound: &mut Vec<Option<NodeIndex>>, builder: &mut Spelling
                 _ => {
                     let (element, member) = (builder.any_element(on), builder.any_member(on));
                     builder.alias(element, member);
+                    builder.computed(on);
                     member
                 }
             })

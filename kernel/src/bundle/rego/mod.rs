@@ -3,6 +3,7 @@
 //! No clock, no network, no randomness, no file: the built-ins that would need them are refused at load, with file and
 //! line. The same policy, data, input and budget give the same vote and the same count on every machine.
 
+mod argument_names;
 mod builtins;
 mod casing;
 mod conflicts;
@@ -41,6 +42,7 @@ use regorus::Value as Rego;
 use crate::bundle::facts::{Facts, NoFacts};
 use crate::bundle::meaning::Meaning;
 use crate::bundle::pattern::{Patterns, SharedPatterns};
+use crate::bundle::spelling::Spellings;
 use crate::value::Object;
 
 use error::Collected;
@@ -72,6 +74,8 @@ pub struct RegoPolicy {
     features: Features,
     /// Whether it may read more of `input.tool` than the name.
     pub(super) reads_declaration: bool,
+    /// The argument names that it reads.
+    pub(super) spellings: Arc<Spellings>,
 }
 
 impl fmt::Debug for RegoPolicy {
@@ -145,6 +149,7 @@ impl RegoPolicy {
             mapping: None,
             features,
             reads_declaration: true,
+            spellings: Arc::default(),
         };
         Ok((policy, survey))
     }

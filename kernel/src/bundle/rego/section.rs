@@ -77,7 +77,8 @@ pub(in crate::bundle) fn read(
                 d.needs_version(13);
             }
             let reads_declaration = survey.reads_declaration(mapping.as_deref());
-            let policy = RegoPolicy { kinds: kinds.into(), mapping, reads_declaration, ..policy };
+            let spellings = Arc::new(survey.arguments.spellings(&survey.rules, mapping.as_deref()));
+            let policy = RegoPolicy { kinds: kinds.into(), mapping, reads_declaration, spellings, ..policy };
             super::lint::lint(&policy, &survey, tools, at, d);
             files.warnings.iter().for_each(|warning| d.lint(at, LintKind::RegoDifference, warning.clone()));
             Some(policy)

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use regorus::Value as Rego;
 use regorus::unstable::{Expr, Literal, Module, Query, Rule, RuleHead, Span};
 
+use super::argument_names::ArgumentNames;
 use super::guards::Guards;
 use super::heads::Head;
 use super::mapping::InputMapping;
@@ -39,6 +40,7 @@ pub(super) struct Survey {
     pub(super) negated_loops: Vec<String>,
     /// The static prefix of each reference to `input` or `data`, with its first location.
     pub(super) references: BTreeMap<Vec<String>, String>,
+    pub(super) arguments: ArgumentNames,
     pub(super) calls: Vec<BuiltinUse>,
     /// The strings in rules without a body.
     pub(super) constants: BTreeSet<String>,
@@ -84,6 +86,7 @@ impl Survey {
             };
             if let Rule::Spec { head: RuleHead::Func { args, .. }, .. } = &**rule {
                 args.iter().for_each(|parameter| drop(self.guards.pattern(parameter)));
+                args.iter().for_each(|parameter| self.arguments.add_pattern(parameter));
             }
             let own = static_path(name, &mut code);
             if bodies.is_empty() {
@@ -97,7 +100,7 @@ impl Survey {
                 let result = body.assign.as_ref().map(|assign| &*assign.value).or(value.filter(|_| position == 0));
                 self.guards.add(&body.query, result.filter(|_| bodies.len() > 1).as_slice(), true);
                 code.extend(body.assign.as_ref().map(|assign| &*assign.value));
-                push_query(&body.query, &mut code);
+                push_query(&body.query, &mut code, &mut self.arguments);
             }
             self.heads.push(Head::of(rule, &package));
             self.rules.push(Definition { at: place(rule.span()), path: [package.clone(), own].concat(), is_keyed });
@@ -110,6 +113,7 @@ impl Survey {
         while let Some(expr) = code.pop() {
             self.visit(expr, &names, &mut code);
         }
+        self.arguments.end_module(package, names.imports);
         self.indexing_loops.extend(self.guards.indexing_loops.iter().map(place));
         self.negated_loops.extend(self.guards.negated_loops.iter().map(place));
         core::mem::take(&mut self.guards)
@@ -145,18 +149,19 @@ impl Survey {
                     root = refr;
                 }
                 self.refer(static_path(expr, open), root.span(), names);
+                self.arguments.add_reference(expr);
             }
             Expr::Array { items, .. } | Expr::Set { items, .. } => open.extend(items.iter().map(|item| &**item)),
             Expr::Object { fields, .. } => open.extend(fields.iter().flat_map(|(_, key, value)| [&**key, &**value])),
             Expr::ArrayCompr { term, query, .. } | Expr::SetCompr { term, query, .. } => {
                 self.guards.add(query, &[&**term], false);
                 open.push(term);
-                push_query(query, open);
+                push_query(query, open, &mut self.arguments);
             }
             Expr::ObjectCompr { key, value, query, .. } => {
                 self.guards.add(query, &[&**key, &**value], false);
                 open.extend([&**key, &**value]);
-                push_query(query, open);
+                push_query(query, open, &mut self.arguments);
             }
             Expr::Call { fcn, params, .. } => {
                 let params: Vec<&Expr> = params.iter().map(|param| &**param).collect();
@@ -182,6 +187,9 @@ impl Survey {
         let path = |expr: &Expr| static_path(expr, &mut Vec::new());
         let name = path(function).join(".");
         let [first, second, ..] = params else { return };
+        if name == "object.get" {
+            self.arguments.add_lookup(first, second);
+        }
         if let ("object.get", Expr::Var { .. }, Some(key)) = (name.as_str(), first, string(second)) {
             self.refer([path(first), vec![key]].concat(), first.span(), names);
         }
@@ -201,7 +209,7 @@ fn place(span: &Span) -> String {
     format!("{}:{}:{}", span.source.file(), span.line, span.col)
 }
 
-fn string(expr: &Expr) -> Option<String> {
+pub(super) fn string(expr: &Expr) -> Option<String> {
     match expr {
         Expr::String { value: Rego::String(text), .. } | Expr::RawString { value: Rego::String(text), .. } => {
             Some(text.as_ref().to_owned())
@@ -241,15 +249,18 @@ fn static_path<'a>(mut expr: &'a Expr, open: &mut Vec<&'a Expr>) -> Vec<String> 
     }
 }
 
-fn push_query<'a>(query: &'a Query, open: &mut Vec<&'a Expr>) {
+fn push_query<'a>(query: &'a Query, open: &mut Vec<&'a Expr>, arguments: &mut ArgumentNames) {
     for statement in &query.stmts {
         match &statement.literal {
             Literal::SomeVars { .. } => {}
-            Literal::SomeIn { collection, .. } => open.push(collection),
+            Literal::SomeIn { key, value, collection, .. } => {
+                key.iter().chain([value]).for_each(|pattern| arguments.add_pattern(pattern));
+                open.push(collection);
+            }
             Literal::Expr { expr, .. } | Literal::NotExpr { expr, .. } => open.push(expr),
             Literal::Every { domain, query, .. } => {
                 open.push(domain);
-                push_query(query, open);
+                push_query(query, open, arguments);
             }
         }
     }

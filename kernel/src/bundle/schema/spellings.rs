@@ -25,6 +25,9 @@ impl Schema {
             for name in more.with.keys().chain(more.dependent.keys()).chain(more.dependent.values().flatten()) {
                 builder.member(at, name);
             }
+            if !more.patterned.is_empty() {
+                builder.computed(at);
+            }
             let unnamed = more.patterned.iter().map(|(_, schema)| schema).chain(&more.others);
             open.extend(unnamed.map(|schema| (schema, builder.any_member(at))));
             let first = more.first.iter().enumerate();

@@ -1,6 +1,6 @@
 //! The search of a call's arguments for a case variant. It descends only where the policy uses names.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Edge, NodeIndex, ROOT, Spellings, Step, fold, variable};
 use crate::bundle::tool::Tool;
@@ -52,10 +52,14 @@ pub(super) struct Search<'a> {
     graphs: &'a [&'a Spellings],
     tool: &'a Tool,
     work: &'a Work,
-    /// The first graph is a lease's, and the others were searched before. A call may meet many leases, so every lookup is counted.
+    /// All graphs but the first were searched before, and only exempt their spellings.
+    is_repeated: bool,
+    /// The first graph is a lease's. A call may meet many leases, so every lookup is counted.
     is_of_lease: bool,
     /// Whether other names of query parameters are searched for too.
     has_parameters: bool,
+    /// Whether two spellings of one name are an error where the policy computes names.
+    denies_pairs: bool,
 }
 
 impl<'a> Search<'a> {
@@ -65,11 +69,16 @@ impl<'a> Search<'a> {
         (version, work): (Version, &'a Work),
     ) -> Search<'a> {
         let has_parameters = version.denies_parameter_aliases() && graphs.iter().any(|graph| graph.has_parameters);
-        Search { graphs, tool, work, is_of_lease: false, has_parameters }
+        let denies_pairs = version.denies_variants_of_all_names();
+        Search { graphs, tool, work, is_repeated: false, is_of_lease: false, has_parameters, denies_pairs }
+    }
+
+    pub(super) fn of_rego(graphs: &'a [&'a Spellings], tool: &'a Tool, terms: (Version, &'a Work)) -> Search<'a> {
+        Search { is_repeated: true, ..Search::of_policy(graphs, tool, terms) }
     }
 
     pub(super) fn of_lease(graphs: &'a [&'a Spellings], tool: &'a Tool, terms: (Version, &'a Work)) -> Search<'a> {
-        Search { is_of_lease: true, ..Search::of_policy(graphs, tool, terms) }
+        Search { is_repeated: true, is_of_lease: true, ..Search::of_policy(graphs, tool, terms) }
     }
 
     /// The error is the first variant in the order of names, depth first.
@@ -79,6 +88,7 @@ impl<'a> Search<'a> {
     }
 
     fn members(&self, cursors: &[Cursor], members: &Object) -> Result<(), SpellingError> {
+        let mut seen = (self.denies_pairs && cursors.iter().any(|at| self.computed(*at).is_some())).then(BTreeMap::new);
         for (name, value) in members.iter() {
             let folded = fold(name);
             let alike = || cursors.iter().flat_map(|cursor| self.alike(*cursor, &folded));
@@ -92,6 +102,16 @@ impl<'a> Search<'a> {
                 return Err(SpellingError::Variant {
                     path: name.to_owned(),
                     expected: expected.to_owned(),
+                    is_case: true,
+                });
+            }
+            if let Some(other) = seen.as_mut().and_then(|seen| seen.insert(folded.clone(), name))
+                && self.first_used(alike())?.is_none()
+                && self.first_used(cursors.iter().filter_map(|at| Some((at.0, "", self.computed(*at)?))))?.is_some()
+            {
+                return Err(SpellingError::Variant {
+                    path: name.to_owned(),
+                    expected: other.to_owned(),
                     is_case: true,
                 });
             }
@@ -151,8 +171,7 @@ impl<'a> Search<'a> {
         }
         let mut next = Vec::new();
         for &(graph, place) in cursors {
-            let edges = self.edges((graph, place));
-            let any = edges.binary_search_by(|edge| edge.step.cmp(any)).ok().and_then(|at| edges.get(at));
+            let any = self.edge((graph, place), any);
             let named = self.alike((graph, place), folded).find(|(_, spelling, _)| *spelling == name);
             next.extend(any.into_iter().chain(named.map(|(_, _, edge)| edge)).map(|edge| (graph, edge.to)));
         }
@@ -190,7 +209,7 @@ impl<'a> Search<'a> {
         }
         self.pay_lookups(lookups, "")?;
         cursors.retain(|cursor| self.edges(*cursor).last().is_some_and(|edge| !matches!(edge.step, Step::Alias(_))));
-        if self.is_of_lease && cursors.iter().all(|(graph, _)| *graph != 0) {
+        if self.is_repeated && cursors.iter().all(|(graph, _)| *graph != 0) {
             cursors.clear();
         }
         Ok(cursors)
@@ -198,6 +217,15 @@ impl<'a> Search<'a> {
 
     fn edges(&self, (graph, place): Cursor) -> &'a [Edge] {
         self.graphs.get(graph).and_then(|graph| graph.places.get(place)).map_or(&[], |edges| edges)
+    }
+
+    fn edge(&self, cursor: Cursor, step: &Step) -> Option<&'a Edge> {
+        let edges = self.edges(cursor);
+        edges.binary_search_by(|edge| edge.step.cmp(step)).ok().and_then(|at| edges.get(at))
+    }
+
+    fn computed(&self, cursor: Cursor) -> Option<&'a Edge> {
+        self.edge(cursor, &Step::Computed)
     }
 
     /// The names at a place that fold to `wanted`: each with its graph, its spelling and its edge.
