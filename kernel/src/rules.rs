@@ -223,6 +223,7 @@ impl Version {
     }
 
     /// Case variants of the names that Rego reads are denied, and so are two spellings of one name where the policy computes names.
+    /// A variant of a baseline's name is reported before a violation of the tool's schema.
     pub(crate) const fn denies_variants_of_all_names(self) -> bool {
         self.0 >= 13
     }

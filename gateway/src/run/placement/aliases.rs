@@ -24,6 +24,8 @@ const SAMPLE_ITEMS: usize = 8;
 const FIRST_POLICY_CODE: u32 = 200;
 /// The end of a denial's detail if a closed schema lacks an argument.
 const UNDECLARED: &str = "`: the tool declares no such argument";
+/// The start of a denial's detail for a case variant. Beside a closed schema, it is about a name of the operator's baseline.
+const VARIANT: &str = "rename or remove `";
 
 const REMEDY: &str = "list the parameters in the tool's `arguments`, or in an object's `members` or `fields`";
 
@@ -190,11 +192,12 @@ impl Aliases {
             && control.detail.ends_with(UNDECLARED);
         let is_conclusive = is_evaluated(&control);
         let ruling = |it: &v1::CheckResponse| (it.verdict, it.codes.clone(), it.rules.clone(), it.bundle_hash.clone());
-        if is_closed || (is_conclusive && !self.is_caseless && ruling(&probe) == ruling(&control)) {
+        let is_cleared = if is_closed { !probe.detail.starts_with(VARIANT) } else { is_conclusive };
+        if is_cleared && !self.is_caseless && ruling(&probe) == ruling(&control) {
             return Ok(());
         }
         let names: String = self.names.join(" or ").chars().take(SAMPLE_CHARS).collect();
-        if !is_conclusive {
+        if !is_conclusive && !is_closed {
             let code = control.codes.first().map_or("", |code| &code.name);
             return Err(format!("the policy could not be checked for other names of {names}: a dry run got {code}"));
         }
@@ -202,7 +205,7 @@ impl Aliases {
             return Err(format!("other names of {names} have no letter case, so they cannot be checked; {REMEDY}"));
         }
         Err(format!(
-            "the service may read {names} as a parameter that the policy checks under another name; use the policy's name, or {REMEDY}"
+            "the service may read {names} under another name, and the policy checks that name or computes the names that it checks; {REMEDY}"
         ))
     }
 }

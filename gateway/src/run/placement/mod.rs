@@ -197,7 +197,8 @@ impl Placement {
 
     /// The request of a call. `url` has its placeholders filled.
     pub fn request(&self, url: Url, arguments: &Arguments) -> Result<Request, String> {
-        let mut pairs = Pairs { variables: fixed_variables(&url), ..Pairs::default() };
+        let mut pairs =
+            Pairs { variables: fixed_variables(&url), count: url.query_pairs().count(), ..Pairs::default() };
         self.check_chosen(&pairs.variables, arguments)?;
         let Some(listed) = &self.listed else { return self.by_method(url, arguments, pairs) };
         // Dropping it could turn the dry run that the policy allowed into a real one.

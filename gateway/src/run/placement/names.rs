@@ -55,7 +55,9 @@ pub fn check_parameter(name: &str) -> Result<(), String> {
     let is_plain = !first.is_empty() && !first.starts_with('!') && first.trim() == first && !first.contains(']');
     let is_closed = |step: &str| step.strip_suffix(']').is_some_and(|step| !step.contains(']'));
     if !is_plain || !steps.all(is_closed) || name.contains(char::is_control) {
-        return Err(format!("servers read the parameter name {name:?} in different ways"));
+        return Err(format!(
+            "servers read the parameter name {name:?} in different ways; use a name such as a, a[] or a[b]"
+        ));
     }
     Variables::default().check(name)
 }
@@ -63,7 +65,9 @@ pub fn check_parameter(name: &str) -> Result<(), String> {
 /// The same for a name that the caller chooses. Only the tool can say that its service does not read `.a` as `a`.
 pub fn check_chosen_name(name: &str) -> Result<(), String> {
     if name.starts_with('.') {
-        return Err(format!("servers may ignore the leading dot of the parameter name {name:?}"));
+        return Err(format!(
+            "servers may ignore the leading dot of the parameter name {name:?}; remove it, or list the name in `arguments`, `members` or `fields`"
+        ));
     }
     check_parameter(name)
 }

@@ -7,6 +7,8 @@ use crate::url_syntax::encode;
 
 /// Most bytes of a query or form. Repeated names can make it far longer than the arguments.
 const PAIRS_BYTES_MAX: usize = 4 << 20;
+/// Most parameters of a request. Node.js and PHP silently drop the rest, which may be those that the policy required.
+const PAIRS_MAX: usize = 1_000;
 
 /// The members that are sent. Models send null for an optional argument that they do not use.
 pub fn present(members: &Arguments) -> impl Iterator<Item = (&String, &Argument)> {
@@ -15,7 +17,8 @@ pub fn present(members: &Arguments) -> impl Iterator<Item = (&String, &Argument)
 
 fn scalar(name: &str, value: &Argument) -> Result<String, String> {
     value.scalar().ok_or_else(|| {
-        format!("the argument {name} must be a string, a number, true, false, or a list of one or more of them")
+        let hint = if matches!(value, Argument::Object(_)) { "; an object needs a `style` that fits it" } else { "" };
+        format!("the argument {name} must be a string, a number, true, false, or a list of one or more of them{hint}")
     })
 }
 
@@ -65,6 +68,8 @@ pub fn joined(name: &str, value: &Argument, style: Style) -> Result<String, Stri
 pub struct Pairs {
     /// The encoded pairs.
     pub text: String,
+    /// The number of the request's parameters so far.
+    pub count: usize,
     /// The variables that the request sets so far.
     pub variables: Variables,
     /// The tool's own parameters, which no member of an object may set.
@@ -84,6 +89,12 @@ impl Pairs {
         self.text.push_str(&pair);
         if self.text.len() > PAIRS_BYTES_MAX {
             return Err(format!("the query or form would exceed {PAIRS_BYTES_MAX} bytes"));
+        }
+        self.count += 1;
+        if self.count > PAIRS_MAX {
+            return Err(format!(
+                "servers ignore the parameters after the first {PAIRS_MAX}; send fewer, or give a list the style `comma`"
+            ));
         }
         Ok(())
     }

@@ -135,6 +135,8 @@ fn no_second_spelling_sets_a_parameter() {
         fails(tool, &format!(r#"{{"id":1,{more}}}"#), cause);
     }
     fails("", &format!(r#"{{"{}":[{}1]}}"#, "n".repeat(10_000), "1,".repeat(1_000)), "would exceed");
+    let padded = format!(r#"{{"a":[{}1],"dry_run":true}}"#, "1,".repeat(998));
+    fails("url = 'http://a.test/?key=1'", &padded, "after the first 1000");
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Invariant: no tool, server or proxy can read a call differently from the policy.
 
+use assent_sdk::v1;
 use serde_json::json;
 
 use super::clients::envoy::attribute_context::{HeaderMap, HttpRequest, RawHeader};
@@ -7,6 +8,7 @@ use super::clients::request;
 use super::mcp_bridge::servers;
 use super::rig::{Options, Rig};
 use super::routes::{BRIDGED, Route, members, proxied};
+use crate::until;
 
 /// The rules name `amount` without needing it, so that only its ambiguity can stop a call.
 const AMOUNT: &str = r#"
@@ -245,6 +247,24 @@ async fn no_other_spelling_of_a_parameter_passes_rego() {
             let seen = (response["status"] == "done", rig.upstream_saw(" /say") > before);
             assert_eq!(seen, (runs, runs), "{condition}, {members}: {response}");
         }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_closed_schema_hides_no_parameter_from_the_baseline() {
+    let tools = "  - {name: closed, class: tools, action: do, schema: {properties: {name: {}, 'amount[]': {}, _amount: {}, 'page.size': {}}, additionalProperties: false}}\n";
+    let config = "tools.closed.http = { url = 'http://UPSTREAM/say' }";
+    let rig = Rig::start(Options { tools, config, ..Options::default() }).await;
+    let source = "name: base\nversion: 1\nrules: [{id: large, match: {}, condition: 'has(args.amount) && args.amount > 100', decision: deny}]";
+    let (operator, tenant) = (rig.cluster.client().unwrap(), || "-".to_owned());
+    let offer = v1::OfferBundleRequest { tenant: tenant(), source: source.into(), ..Default::default() };
+    let (bundle_hash, environment) = (operator.offer_bundle(offer, until()).await.unwrap().bundle_hash, "prod".into());
+    let activate = v1::ActivateBundleRequest { tenant: tenant(), environment, bundle_hash, ..Default::default() };
+    operator.activate_bundle(activate, until()).await.unwrap();
+    for (name, runs) in [("amount[]", false), ("_amount", false), ("page.size", true)] {
+        let response = rig.call("closed", json!({"name": "plain", name: 500})).await;
+        assert_eq!(response.to_string().contains("under another name"), !runs, "{response}");
+        assert_eq!((response["status"] == "done", rig.upstream_saw(" /say")), (runs, usize::from(runs)), "{response}");
     }
 }
 

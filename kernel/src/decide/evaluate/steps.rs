@@ -8,7 +8,7 @@ use super::{
     behaviour, called, charges, counters, facts, nesting, obligations, orchestration, policy, rego, room, run_mode,
     runaway, undeclared,
 };
-use crate::bundle::{Outcome, Work};
+use crate::bundle::{Outcome, Tool, Work};
 use crate::decide::approvals;
 use crate::decide::call::CallRequest;
 use crate::decide::context::Context;
@@ -20,6 +20,30 @@ use crate::rules::{Rules, Version, version_in_force};
 use crate::state::keys::RunMode;
 use crate::state::{StateKey, StateRead};
 use crate::verdict::Verdict;
+
+/// Denies invalid arguments for a variant of a baseline's name, if they have one. That error comes before the schema's, which would hide
+/// the baseline's names from the gateway's dry runs.
+fn denies_baseline_variant<S: StateRead>(
+    ctx: &Context<'_, S>,
+    asked: &CallRequest<'_>,
+    tool: &Tool,
+    work: &Work,
+    judged: &mut Judgement,
+) -> Result<bool, ReasonCode> {
+    if !Version::in_force(ctx.state).denies_variants_of_all_names() {
+        return Ok(false);
+    }
+    let layers = Layers::of_baseline(ctx, asked)?;
+    if layers.baseline().is_none() {
+        return Ok(false);
+    }
+    let sent = called::json(asked.evaluate)?;
+    let written = tool.without_nulls(&sent).unwrap_or(sent);
+    let Err(error) = layers.check_baseline_spelling(tool, &written, work) else { return Ok(false) };
+    layers.note(&mut judged.effects);
+    judged.outcome = called::misspelled(&error);
+    Ok(true)
+}
 
 /// Takes a call through the steps. An error is structural and final.
 pub(super) fn steps<S: StateRead>(
@@ -49,7 +73,11 @@ pub(super) fn steps<S: StateRead>(
     judged.only_reads = tool.category() == Some("read");
     let rules = Rules::of(version_in_force(ctx.state));
     let mut work = Work::with_path_roots(asked.evaluate.context.path_roots()).under(Version::in_force(ctx.state));
-    let args = called::arguments((&bundle, tool), (asked.evaluate, asked.arguments), rules, &work)?;
+    let args = called::arguments((&bundle, tool), (asked.evaluate, asked.arguments), rules, &work);
+    if matches!(args, Err(ReasonCode::ArgumentsInvalid)) && denies_baseline_variant(ctx, asked, tool, &work, judged)? {
+        return Ok(None);
+    }
+    let args = args?;
     let layers = Layers::of(ctx, asked)?;
     if bundle.uses_facts() || layers.use_facts() {
         work.knowledge = facts::knowledge(ctx, asked, who, &bundle);
