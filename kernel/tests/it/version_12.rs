@@ -214,6 +214,26 @@ fn the_names_that_rego_reads_exempt_no_spelling_and_count_in_the_baseline() {
 }
 
 #[test]
+fn a_variant_of_a_baseline_name_is_reported_before_a_closed_schema_from_version_13_on() {
+    let source = "name: closed\nversion: 1
+tools: [{name: pay, class: any, action: do, schema: {properties: {id: {}}, additionalProperties: false}}]
+principals: [{subject: agent-1, capabilities: [{class: any, actions: [do]}]}]";
+    let mut world = world_at(12);
+    activate_source(&mut world, source);
+    let rule = "{id: large, match: {}, condition: 'has(args.amount) && args.amount > 9', decision: deny}";
+    activate_baseline(&mut world, &format!("name: base\nversion: 1\nrules: [{rule}]"));
+    let is_variant = |world: &mut World| {
+        let answer = ask(world, "pay", r#"{"Amount":10}"#);
+        denied(&answer, &[ArgumentsInvalid]);
+        last_decision(world).effects.baseline.is_some()
+    };
+    assert!(!is_variant(&mut world));
+    activate_version(&mut world, 13);
+    assert!(is_variant(&mut world));
+    replays(&world);
+}
+
+#[test]
 fn two_spellings_of_a_name_are_denied_from_version_13_on_where_names_are_computed() {
     let source = "
 name: computed
