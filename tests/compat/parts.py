@@ -87,14 +87,15 @@ def rustdoc(tree: Path, destination: Path) -> None:
         "CARGO_TARGET_DIR": str(target),
         "RUSTC_WORKSPACE_WRAPPER": str(wrapper),
         "RUSTDOC": str(HERE / "rustdoc-json.sh"),
-        # Nothing is linked, so neither librocksdb-sys nor node/build.rs needs to compile RocksDB.
-        "ROCKSDB_LIB_DIR": os.environ.get("ROCKSDB_LIB_DIR", str(HERE.parents[1] / "target/rocksdb")),
+        # Nothing is linked, so node/build.rs need not compile RocksDB.
         "ASSENT_ROCKSDB_DIR": "",
     }
     for stale in target.glob("doc/assent_*.json"):
         stale.unlink()
     selection = ["--workspace", "--lib", "--features=assent-verifier/replay"]
-    output("cargo", "doc", "--locked", "--no-deps", *selection, cwd=tree, env=env)
+    # With the release's own environment, build scripts would run again and invalidate the work tree's programs.
+    config = f"--config={HERE.parents[1] / '.cargo/config.toml'}"
+    output("cargo", config, "doc", "--locked", "--no-deps", *selection, cwd=tree, env=env)
     output("rm", "-rf", destination)
     partial = target / "doc/compat"
     partial.mkdir(exist_ok=True)
