@@ -109,6 +109,9 @@ check_packages() {
     if ! has python3 || ! python3 -c 'import sys; sys.exit(sys.version_info < (3, 9))'; then
         need python3 "Python 3.9 or newer: the example's workload is checked by a second implementation"
     fi
+    if [[ $wanted == --test || $wanted == --lint ]] && ! python3 -c 'import ensurepip' 2>/dev/null; then
+        need python3-venv "tests and linters install their Python tools in virtual environments"
+    fi
     if [[ $wanted == --bench ]]; then
         has etcd || need etcd-server "the benchmark starts three of its own"
     fi
