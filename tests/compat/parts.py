@@ -87,7 +87,8 @@ def rustdoc(tree: Path, destination: Path) -> None:
         "CARGO_TARGET_DIR": str(target),
         "RUSTC_WORKSPACE_WRAPPER": str(wrapper),
         "RUSTDOC": str(HERE / "rustdoc-json.sh"),
-        # Nothing is linked, so node/build.rs need not compile RocksDB.
+        # Nothing is linked, so neither librocksdb-sys nor node/build.rs needs to compile RocksDB.
+        "ROCKSDB_LIB_DIR": os.environ.get("ROCKSDB_LIB_DIR", str(HERE.parents[1] / "target/rocksdb")),
         "ASSENT_ROCKSDB_DIR": "",
     }
     for stale in target.glob("doc/assent_*.json"):
