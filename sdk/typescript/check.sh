@@ -34,7 +34,7 @@ cp -r test "$work/installed"
 cd "$work/installed"
 echo '{"type": "module"}' > package.json
 # The model clients, ws and node-fetch are only for the tests: the package does not depend on them.
-run_npm install "./$tarball" @opentelemetry/api@1.10.0 openai@6.49.0 @anthropic-ai/sdk@1.25.0 ws@8.23.4 node-fetch@3.3.2
+run_npm install "./$tarball" @opentelemetry/api@1.10.0 openai@7.83.0 @anthropic-ai/sdk@1.25.0 ws@8.23.4 node-fetch@3.3.2
 ln -s node_modules/assent-ledger/dist dist
 # Most of the time the tests wait.
 timeout 300 node --test --test-concurrency=4 test/*.test.js

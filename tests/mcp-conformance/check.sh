@@ -18,7 +18,6 @@ if [[ -z ${ASSENT_MCP_CONFORMANCE_GIT:-} ]] && ! git -C "$repository" cat-file -
         skip "needs GitHub, or a clone of modelcontextprotocol/conformance in ASSENT_MCP_CONFORMANCE_GIT"
 fi
 
-node -e 'process.exit(fs.globSync ? 0 : 1)' 2>/dev/null || conda_install nodejs=22 || skip "needs Node.js 22 or micromamba"
 cp package.json package-lock.json "$work"
 (cd "$work" && run_npm ci)
 # The only change: the server would listen on every interface.

@@ -13,7 +13,7 @@ export type Id = string | number | bigint;
 
 function idText(id: unknown): string | undefined {
   if (typeof id === "bigint" || Number.isSafeInteger(id)) return String(id);
-  return typeof id === "string" && !/\p{Surrogate}/u.test(id) ? id : undefined;
+  return typeof id === "string" && id.isWellFormed() ? id : undefined;
 }
 
 /** A run's name in the ledger, from its id or from that name. */

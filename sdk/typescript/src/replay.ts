@@ -246,7 +246,7 @@ export function replayOf(name: string, runId?: string): Replay | undefined {
   const own = storage.getStore();
   // Replays of several agents' runs can be nested.
   for (let each = own; each; each = each.outer) if (each.recording.runId === runId) return each.check(name);
-  const replay = own ?? [...open].find(each => each.recording.runId === runId);
+  const replay = own ?? open.values().find(each => each.recording.runId === runId);
   if (replay || open.size === 0) return replay?.check(name);
   const error = new ReplayError(
     `${name} did not run: it was called outside the open replay, as from a queue; bind its function inside the replay with \`assent.run(id).bind(function)\``,

@@ -26,7 +26,7 @@ const APIS = {
   },
   responses() {
     const usage = { input_tokens: 60, output_tokens: 7, total_tokens: 67, input_tokens_details: CACHE };
-    const item = { type: "message", role: "assistant", content: [{ type: "output_text", text: "héllo" }] };
+    const item = { id: "m", type: "message", role: "assistant", content: [{ type: "output_text", text: "héllo" }] };
     const response = { object: "response", status: "completed", output: [item], usage };
     const created = { type: "response.created", response: { status: "in_progress", output: [], usage: null } };
     return [response, [created, { type: "response.completed", response }]];
