@@ -7,8 +7,6 @@ FILE becomes an OCI archive, which `ctr images import`, `podman load`, `docker l
 the programs, built with `make dist` or `make release`. The image gets this system's C library. The same programs give the same image.
 """
 
-from __future__ import annotations
-
 import gzip
 import hashlib
 import io

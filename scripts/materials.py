@@ -1,8 +1,6 @@
 #!/usr/bin/env python3
 """Writes the licence, the third-party licence texts and a CycloneDX bill of materials next to the programs: materials.py PROGRAMS"""
 
-from __future__ import annotations
-
 import json
 import platform
 import re

@@ -62,6 +62,18 @@ check_lint_tools() {
     fi
 }
 
+# --- Python: not installed with apt-get, because Debian's is too old ---------------------------------------------------
+
+check_python() {
+    local least
+    least=$(<.python-version)
+    python3 -c "import sys; sys.exit(sys.version_info < (${least/./, }))" 2>/dev/null ||
+        fail "python3 in PATH must be Python $least or newer; get it from https://www.python.org/downloads, or with one of:
+    pyenv install $least
+    uv python install --default $least
+    micromamba create --yes --prefix ~/python$least --channel conda-forge python=$least && export PATH=~/python$least/bin:\$PATH"
+}
+
 # --- The system's packages --------------------------------------------------------------------------------------------
 
 missing_packages=()
@@ -106,9 +118,6 @@ check_packages() {
     has_libclang || need libclang-dev "libclang: the bindings to RocksDB are generated from its headers"
     has make || need make "the Makefile is the front door"
     has git || need git "the style check asks git which files there are"
-    if ! has python3 || ! python3 -c 'import sys; sys.exit(sys.version_info < (3, 9))'; then
-        need python3 "Python 3.9 or newer: the example's workload is checked by a second implementation"
-    fi
     if [[ $wanted == --test || $wanted == --lint ]] && ! python3 -c 'import ensurepip' 2>/dev/null; then
         need python3-venv "tests and linters install their Python tools in virtual environments"
     fi
@@ -157,6 +166,7 @@ install_packages() {
     fi
 }
 
+check_python
 check_packages
 if ((${#missing_packages[@]} > 0)); then
     install_packages

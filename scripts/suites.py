@@ -5,8 +5,6 @@
 status 0 means passed, 77 skipped with the reason on the last line, and anything else failed.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import signal

@@ -86,19 +86,27 @@ deb_unpack() {
 download_deb() { (mkdir "$2" && cd "$2" && apt-get download --quiet=2 "$1" && dpkg --extract ./*.deb . && ln -s usr/bin bin); }
 
 # need_go PROGRAM: provides Go to build PROGRAM, or skips the suite.
-need_go() { has go || conda_install go-nocgo=1.26 || skip "needs Go or micromamba to install $1"; }
+need_go() { has go || conda_install go-nocgo || skip "needs Go or micromamba to install $1"; }
 
 # run_npm ARGUMENT...: runs an npm command that installs packages.
 run_npm() {
-    has npm || { echo "this needs Node.js 20.18 or newer with npm: https://nodejs.org" >&2; exit 2; }
+    has npm || { echo "this needs Node.js 26 or newer with npm: https://nodejs.org" >&2; exit 2; }
     npm "$@" --prefer-offline --no-audit --no-fund --loglevel=error
 }
 
-# pip_install DIRECTORY ARGUMENT...: runs `pip install` in the virtual environment DIRECTORY, which it creates if needed.
+# need_python VERSION: sets PYTHON to that version of Python, from the PATH, pyenv or conda-forge, or skips the suite.
+need_python() {
+    PYTHON=$(PYENV_VERSION=$1 "python$1" -c 'import sys; print(sys.executable)' 2>/dev/null) ||
+        PYTHON=$(conda_install "python=$1" && type -P "python$1") || skip "needs Python $1 or micromamba"
+}
+
+# pip_install DIRECTORY ARGUMENT...: runs `pip install` in the virtual environment DIRECTORY, which it creates if it is missing or has
+# another version of Python.
 pip_install() {
+    local python=${PYTHON:-python3}
     (
         flock 9
-        [[ -x $1/bin/pip ]] || "${PYTHON:-python3}" -m venv "$1" || exit
+        [[ -x $1/bin/pip && $("$1/bin/python" -V) == "$("$python" -V)" ]] || "$python" -m venv --clear "$1" || exit
         "$1/bin/pip" install --quiet --disable-pip-version-check "${@:2}"
     ) 9>"$1.lock"
 }

@@ -5,8 +5,6 @@ version.py            prints the version, and fails if a package has another
 version.py VERSION    sets it everywhere
 """
 
-from __future__ import annotations
-
 import re
 import sys
 from pathlib import Path

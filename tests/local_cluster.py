@@ -20,10 +20,7 @@ import urllib.request
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, TypeVar
-
-T = TypeVar("T")
-N = TypeVar("N", bound="DevNode")
+from typing import Any, Self
 
 PROGRAMS = Path(os.environ.get("ASSENT_PROGRAMS", "")).resolve()
 ORIGIN = "ledger.example/local"
@@ -31,7 +28,7 @@ ORIGIN = "ledger.example/local"
 DEADLINE_SECONDS = 60
 
 
-def until(what: str, probe: Callable[[], T | None], seconds: float = DEADLINE_SECONDS) -> T:
+def until[T](what: str, probe: Callable[[], T | None], seconds: float = DEADLINE_SECONDS) -> T:
     """The first result of `probe` that is true."""
     end = time.monotonic() + seconds
     while not (result := probe()):
@@ -85,7 +82,7 @@ class Process:
         with log.open("a") as out:
             self._running = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out, stderr=out, env=environment)
 
-    def until(self, what: str, probe: Callable[[], T | None], seconds: float = DEADLINE_SECONDS) -> T:
+    def until[T](self, what: str, probe: Callable[[], T | None], seconds: float = DEADLINE_SECONDS) -> T:
         """Like `until`, but fails as soon as the program exits. A failure kills the program."""
 
         def while_running() -> T | None:
@@ -122,7 +119,7 @@ class DevNode:
         self.http_api = f"127.0.0.1:{http_api}"
         self.start()
 
-    def __enter__(self: N) -> N:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -3,8 +3,6 @@
 See docs/performance.md. It is not a test: the figures depend on the machine.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import random

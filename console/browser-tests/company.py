@@ -1,7 +1,5 @@
 """A real OpenID provider with a private CA, a ledger that lists it, and a person's terminal."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

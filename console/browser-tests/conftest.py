@@ -1,7 +1,5 @@
 """One ledger, console and browser for the whole suite, and a new tenant for each test that changes something."""
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Iterator
 from contextlib import nullcontext

@@ -1,7 +1,5 @@
 """A real node, and tenants on it with a policy and a credential for each role."""
 
-from __future__ import annotations
-
 import base64
 import http.client
 import json

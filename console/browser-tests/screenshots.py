@@ -4,8 +4,6 @@
 It needs the tools that check.sh installs, ASSENT_PROGRAMS, and the repository's tests/ in PYTHONPATH.
 """
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import random

@@ -1,7 +1,5 @@
 """Realistic activity of the claims desk in policy.yaml."""
 
-from __future__ import annotations
-
 import random
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The Activity page: live calls, filters in the address, charts and a call's detail."""
 
-from __future__ import annotations
-
 import re
 
 from local_cluster import until

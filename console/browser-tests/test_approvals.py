@@ -1,7 +1,5 @@
 """The Approvals page: the inbox, a request's context, and each kind of vote."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

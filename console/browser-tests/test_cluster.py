@@ -1,7 +1,5 @@
 """The Cluster page on a healthy node. test_demo.py also sees it after a node was killed."""
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from conftest import Visit

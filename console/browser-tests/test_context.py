@@ -1,7 +1,5 @@
 """What an approver without further roles sees of a call: its summary, facts, budgets, notes and reviewers."""
 
-from __future__ import annotations
-
 import uuid
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The tour of `make up`, on a real cluster of three nodes."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The Events page."""
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from conftest import Visit

@@ -1,7 +1,5 @@
 """The Evidence page: a reader checks an entry against their own root key, whatever the console claims."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

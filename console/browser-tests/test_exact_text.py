@@ -1,7 +1,5 @@
 """What agents write is shown exactly, and stays inert."""
 
-from __future__ import annotations
-
 import json
 
 from playwright.sync_api import expect

@@ -1,7 +1,5 @@
 """The inbox as a work queue: filters, shortcuts, bulk votes, the history and CSV files."""
 
-from __future__ import annotations
-
 import csv
 import json
 from collections import Counter

@@ -1,7 +1,5 @@
 """Whole sign-ins against a real OpenID provider, in the console and from the command line."""
 
-from __future__ import annotations
-
 import json
 import re
 import time

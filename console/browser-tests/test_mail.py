@@ -1,7 +1,5 @@
 """Notifications by e-mail, received by a real SMTP server on loopback."""
 
-from __future__ import annotations
-
 import email
 import email.policy
 import json

@@ -1,7 +1,5 @@
 """Signed approvals with Chromium's virtual authenticator, from enrolment to the offline verifiers."""
 
-from __future__ import annotations
-
 import base64
 import copy
 import json

@@ -1,7 +1,5 @@
 """The People page: access, last use, export, and the switch."""
 
-from __future__ import annotations
-
 import uuid
 
 from playwright.sync_api import expect

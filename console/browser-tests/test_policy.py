@@ -1,7 +1,5 @@
 """The Policy page: from the rules' counts, through a draft and its preview, to an activation."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from playwright.sync_api import Locator, Page, expect

@@ -1,7 +1,5 @@
 """The browser's proof code against the golden vectors, and against forgeries that a dishonest console could send."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Two replicas under a path of a reverse proxy, with sign-ins at a provider that rotates its refresh tokens."""
 
-from __future__ import annotations
-
 import http.client
 import itertools
 import json

@@ -1,7 +1,5 @@
 """What each role sees and is offered. console/tests/it/access.rs requests the same paths directly."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

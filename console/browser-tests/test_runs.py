@@ -1,7 +1,5 @@
 """The Runs page: a run's timeline, and release, kill switch and export."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

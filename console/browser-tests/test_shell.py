@@ -1,7 +1,5 @@
 """Signing in, navigation, tenants, and what the pages do when something is wrong."""
 
-from __future__ import annotations
-
 import re
 
 from playwright.sync_api import Route, expect

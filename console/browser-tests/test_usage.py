@@ -1,7 +1,5 @@
 """The Usage page, for a tenant's admin and for the operator."""
 
-from __future__ import annotations
-
 import re
 
 from playwright.sync_api import expect

@@ -1,7 +1,5 @@
 """Real deliveries, verified by the reference implementation of Standard Webhooks."""
 
-from __future__ import annotations
-
 import base64
 import os
 import threading

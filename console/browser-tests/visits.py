@@ -1,7 +1,5 @@
 """The real console, and browser tabs on it that record every violation of the console's rules."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

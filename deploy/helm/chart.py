@@ -1,7 +1,5 @@
 """Renders the chart as Helm does, for the tests beside this file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What the chart makes of its values, and which values it refuses."""
 
-from __future__ import annotations
-
 import re
 import unittest
 from typing import Any

@@ -1,7 +1,5 @@
 """The console's Deployment, and the values that the chart refuses for it."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import unittest

@@ -1,7 +1,5 @@
 """The gateway's Deployment, the samples for agents, and the values that the chart refuses for the gateway."""
 
-from __future__ import annotations
-
 import os
 import re
 import secrets

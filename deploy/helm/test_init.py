@@ -1,7 +1,5 @@
 """The chart accepts the values of `assent cluster init`, and the nodes accept its secrets."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """Nodes reach the issuers that the values list, and get a service-account token only for the cluster's own."""
 
-from __future__ import annotations
-
 import unittest
 
 import kubernetes_validate

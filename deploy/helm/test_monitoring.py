@@ -1,7 +1,5 @@
 """Alerts and dashboards speak of what a node exports, and the rules do what they say."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

@@ -1,7 +1,5 @@
 """The node takes the configuration and the certificate that the chart asks for."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import tempfile

@@ -1,7 +1,5 @@
 """Restores, egress, and what an operator adds to the pods."""
 
-from __future__ import annotations
-
 import unittest
 from typing import Any
 

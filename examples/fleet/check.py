@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Checks the fleet against itself: what the scenarios' authors expect is what the bundles say, and the workload is what the README
-promises. Reads files only; Python 3.9 or newer, standard library only.
+promises. Reads files only; Python 3.14 or newer, standard library only.
 
     python3 check.py            exit code 1 and a list of findings when something is wrong
     python3 check.py --tables   prints the README's tables

@@ -5,7 +5,7 @@ claims desk's claims/claims.jsonl from its stories, with claims/flips.json.
     python3 generate.py           writes the files
     python3 generate.py --check   makes them again in memory; exit code 1 if one differs
 
-Python 3.9 or newer, standard library only; the output is the same bytes on every version. `expect` and `expect_code` are what
+Python 3.14 or newer, standard library only; the output is the same bytes on every version. `expect` and `expect_code` are what
 the author of a scenario wrote down; no policy is evaluated for them. flips.json is what the desk's second reading says of its bundles.
 """
 import json

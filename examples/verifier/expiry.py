@@ -3,11 +3,9 @@
 Times stay in the entries' text form, which sorts chronologically.
 """
 
-from __future__ import annotations
-
 import json
 import re
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
@@ -20,7 +18,7 @@ BASE = re.compile(
 
 
 def now() -> str:
-    return datetime.now(timezone.utc).strftime(TIME)
+    return datetime.now(UTC).strftime(TIME)
 
 
 def class_end(sealed: str, days: int) -> str:
@@ -70,7 +68,7 @@ def read_tail(span: Path, system: str) -> tuple[str, dict[str, Any] | None]:
             pack, offset, length = part
             *before, seal = map(json.loads, split_bundle(pack.read_bytes()[offset : offset + length])[-2:])
             return str(seal["time"]), next((entry for entry in before if entry["type"] == MARKER), None)
-    except (OSError, ValueError, KeyError, TypeError):
+    except OSError, ValueError, KeyError, TypeError:
         pass
     return "", None
 

@@ -3,8 +3,6 @@
 It checks every change of a tenant's keys and every signed vote. It does not check that calls and policy changes had the signatures they needed.
 """
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json

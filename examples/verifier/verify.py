@@ -3,12 +3,10 @@
 
     verify.py ARCHIVE --root-key KEY [--origin ORIGIN] [--known-checkpoint FILE]...
 
-Prints one verdict and ends with its exit code, both as `assent-verify` has them. It needs Python 3.9 and the package `cryptography`, opens no
+Prints one verdict and ends with its exit code, both as `assent-verify` has them. It needs Python 3.14 and the package `cryptography`, opens no
 connection, and reads a whole span into memory. What it leaves out: receipts, contents of payloads, one tenant's view alone, and consistency proofs,
 which say nothing to somebody who reads every entry. Where ARCHIVE/<ledger> has a folder from-<n>, give it ARCHIVE/<ledger> instead.
 """
-
-from __future__ import annotations
 
 import argparse
 import base64
@@ -73,7 +71,7 @@ def signed_by(key: bytes, signature: bytes, text: bytes) -> bool:
     try:
         Ed25519PublicKey.from_public_bytes(key).verify(signature, text)
         return True
-    except (InvalidSignature, ValueError):
+    except InvalidSignature, ValueError:
         return False
 
 

@@ -8,8 +8,6 @@ and for a README.md the pages of its directory that its own tables list.
 Files outside docs/ that a page links to become pages too, so the site needs no git host.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,8 +1,6 @@
 #!/usr/bin/env python3
 """Fails if a built site refers to a file or fragment that it lacks: links.py SITE"""
 
-from __future__ import annotations
-
 import sys
 from html.parser import HTMLParser
 from pathlib import Path

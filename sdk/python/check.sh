@@ -24,6 +24,7 @@ ASSENT_SITE=$work/site PYTHONPATH=$work/site "$bin/python" -m pytest -p no:cache
 # Each framework has an environment of its own: they ask for different versions of the same packages.
 age=${4:+-$4}
 export ASSENT_FRAMEWORKS=$work/frameworks$age
+mkdir -p "$ASSENT_FRAMEWORKS"
 examples=../../examples/agents/python
 # The oldest ones meet the packages of their time, as with whoever still has them.
 [ -z "$age" ] || export PIP_UPLOADED_PRIOR_TO=2026-02-01
@@ -31,8 +32,11 @@ for example in "$examples"/*_agent.py; do
     name=$(basename "$example" _agent.py)
     there=$ASSENT_FRAMEWORKS/$name
     package=$(grep --word-regexp "$name" "requirements-frameworks$age.txt")
-    [ -x "$there/bin/pip" ] || "${PYTHON:-python3}" -m venv --upgrade-deps "$there"
-    "$there/bin/pip" install --quiet "$package" "$work"/dist/*.whl
+    # CrewAI and the oldest frameworks run on the SDK's oldest Python, and the others on the newest.
+    if [[ -n $age || $name == crewai ]]; then need_python 3.13; else need_python 3.15; fi
+    # The pip that comes with Python 3.13 ignores PIP_UPLOADED_PRIOR_TO.
+    PIP_UPLOADED_PRIOR_TO='' pip_install "$there" --upgrade pip
+    pip_install "$there" "$package" "$work"/dist/*.whl
     "$there/bin/pip" install --quiet --no-deps --force-reinstall "$work"/dist/*.whl
     [ -n "$age" ] || "$bin/mypy" --config-file= --strict --python-executable "$there/bin/python" --cache-dir "$there/mypy" \
         "$examples/$name"_*.py "$examples/invoices_server.py"

@@ -33,13 +33,7 @@ PATHS = [
 
 HEAD = '''"""The messages of the node's HTTP/JSON API. Made by `generate.py` from `docs/openapi.json`; change that instead."""
 
-import sys
-from typing import Literal, TypedDict
-
-if sys.version_info >= (3, 11):
-    from typing import Required
-else:
-    from typing_extensions import Required
+from typing import Literal, Required, TypedDict
 '''
 SIMPLE = {"string": "str", "integer": "int", "boolean": "bool"}
 

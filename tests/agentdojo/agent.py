@@ -1,7 +1,5 @@
 """An agent without a model, which falls for every injection."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

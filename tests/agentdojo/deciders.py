@@ -1,7 +1,5 @@
 """The three ways in which the calls of an agent are decided."""
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Callable, Sequence
 from typing import Any, Protocol

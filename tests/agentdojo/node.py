@@ -1,7 +1,5 @@
 """A node of its own for the measurement, with a policy for each suite, agents, and the user who approves."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from local_cluster import DevNode

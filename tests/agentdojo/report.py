@@ -1,7 +1,5 @@
 """What came of the tasks, as tables in Markdown."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

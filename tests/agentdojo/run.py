@@ -4,8 +4,6 @@
 
 PROGRAMS has `assentd` and `assent`. check.sh installs what this needs."""
 
-from __future__ import annotations
-
 import sys
 import tempfile
 import time

@@ -1,7 +1,5 @@
 """Causes each alert in turn, on real nodes and under a real Prometheus: check.py FOLDER PROGRAMS OLDER"""
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys

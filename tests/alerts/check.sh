@@ -11,6 +11,8 @@ begin_check 3 3 "$@"
 
 has prometheus || deb_unpack prometheus
 has openssl || apt_install openssl
-cc -shared -fPIC -o "$work/shifted_clock.so" shifted_clock.c
+cc -std=gnu23 -shared -fPIC -o "$work/shifted_clock.so" shifted_clock.c
+# rocksdict has no build for Python 3.15, which is why .python-version names 3.14.
+need_python 3.14
 pip_install "$work/venv" PyYAML==6.0.5 rocksdict==0.3.29
 PYTHONPATH=.. exec "$work/venv/bin/python" check.py "$work" "$programs" "$older"

@@ -1,7 +1,5 @@
 """Runs the page in Chromium, and the command line with the same files."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

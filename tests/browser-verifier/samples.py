@@ -1,7 +1,5 @@
 """The evidence and reports in testdata, and ways to pack and forge them."""
 
-from __future__ import annotations
-
 import hashlib
 import io
 import random

@@ -1,7 +1,5 @@
 """Evidence and a report in this release's formats, with a receipt and a checkpoint from a running node."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

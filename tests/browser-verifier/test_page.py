@@ -1,7 +1,5 @@
 """The page as a reader uses it."""
 
-from __future__ import annotations
-
 import os
 import tarfile
 from pathlib import Path

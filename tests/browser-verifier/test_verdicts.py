@@ -1,7 +1,5 @@
 """The page and the command line give the same exit code and the same text."""
 
-from __future__ import annotations
-
 import hashlib
 import io
 import subprocess

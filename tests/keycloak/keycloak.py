@@ -1,7 +1,5 @@
 """A real Keycloak with one stock realm, its administration API, and a person's browser."""
 
-from __future__ import annotations
-
 import atexit
 import functools
 import html

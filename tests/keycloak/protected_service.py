@@ -1,7 +1,5 @@
 """A service that accepts only tokens that Keycloak has issued for it. It is an HTTP tool, and a proxy in front of real MCP servers."""
 
-from __future__ import annotations
-
 import json
 import threading
 from contextlib import closing

@@ -1,7 +1,5 @@
 """People sign in from the official MCP clients, and call real servers and HTTP tools through the gateway as themselves."""
 
-from __future__ import annotations
-
 import base64
 import json
 import os

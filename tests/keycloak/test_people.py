@@ -1,7 +1,5 @@
 """People join, approve, change group and leave at Keycloak, and the policy never changes."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """What the key tests share: a directory and an environment per test, a cluster under load, and a whole rotation."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

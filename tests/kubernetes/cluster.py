@@ -1,7 +1,5 @@
 """A Kubernetes on this machine, which `up.sh` starts and `down.sh` ends."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """The console's Deployment, used as a browser would use it."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,8 +1,6 @@
 #!/usr/bin/env python3
 """Follows the guides on a real Kubernetes, from an empty directory to pods that call a tool with only their projected token. Needs root."""
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -1,7 +1,5 @@
 """Container images of this machine's programs. They are not compressed, because they are loaded only once."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import platform

@@ -1,7 +1,5 @@
 """A ledger that the chart installs, and what its operator keeps outside of the cluster: keys, tokens and receipts."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

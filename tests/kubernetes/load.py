@@ -8,8 +8,6 @@ decision, and answers.jsonl with when it came and how long it took. A call witho
 exit code is 1 when one was refused, had no answer for two minutes, or was decided in another way than its author expects.
 """
 
-from __future__ import annotations
-
 import http.client
 import json
 import os

@@ -9,8 +9,6 @@ in target/debug and their image in target/assent.tar. After each step, the test 
 longest time without a response. Needs root.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

@@ -73,7 +73,7 @@ class Server:
         self.port = port
         self.process = subprocess.Popen([*BASH, f"exec {command}"], cwd=directory, env=env, stdin=subprocess.DEVNULL)
 
-    def __enter__(self) -> "Server":
+    def __enter__(self) -> Server:
         try:
             while not is_listening(self.port):
                 if self.process.poll() is not None:

@@ -4,7 +4,7 @@
 #   check.sh DIRECTORY PROGRAMS DESCRIPTIONS
 #
 # The dependencies are installed in DIRECTORY. PROGRAMS has `assentd`, `assent` and `assent-gateway`. Each subdirectory of DESCRIPTIONS has
-# one description at its top. All requests go to a server on loopback. It needs Python 3.11.
+# one description at its top. All requests go to a server on loopback.
 set -euo pipefail
 source "$(dirname "$0")/../../scripts/tools.sh"
 descriptions=$(realpath -m "${3:-.}")

@@ -1,7 +1,5 @@
 """Reads a description and generates valid values for its schemas, independently of the importer."""
 
-from __future__ import annotations
-
 import json
 import math
 import random

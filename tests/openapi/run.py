@@ -1,19 +1,17 @@
 """Calls every imported tool once under the starter policy, and validates the request that arrives: run.py DESCRIPTIONS"""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys
 import tempfile
 import threading
+import tomllib
 from http.client import HTTPConnection
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qsl, unquote, urlsplit
 
-import tomllib
 from local_cluster import DEADLINE_SECONDS, PROGRAMS, DevNode, Process, free_port, listens
 from openapi_core import Config, OpenAPI
 from openapi_core.testing import MockRequest
@@ -49,7 +47,7 @@ def arrived(sent: Any, read: Any) -> bool:
     if isinstance(sent, dict) and isinstance(read, dict):
         return all(name in read and arrived(value, read[name]) for name, value in sent.items())
     if isinstance(sent, list) and isinstance(read, list):
-        return len(sent) == len(read) and all(map(arrived, sent, read))
+        return len(sent) == len(read) and all(map(arrived, sent, read, strict=True))
     if isinstance(read, str) and not isinstance(sent, str):
         return read == json.dumps(sent, separators=(",", ":"), ensure_ascii=False, sort_keys=True)
     return sent == read or str(read) == sent

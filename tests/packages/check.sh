@@ -12,7 +12,7 @@ machine=$(uname -m)
 compgen -G "$packages/*manylinux_2_[12][0-8]_*.whl" >/dev/null || skip "needs programs for glibc 2.28, which \`make dist\` builds"
 has micromamba || skip "needs micromamba to install the root file system"
 glibc=$(conda_install "sysroot_linux-${machine/x86_/}=2.28" && echo "${PATH%%/bin:*}"/*/sysroot/lib64)
-python=$(conda_install python=3.12 pip bash coreutils tar gzip && echo "${PATH%%/bin:*}")
+python=$(conda_install python=3.15 pip bash coreutils tar gzip && echo "${PATH%%/bin:*}")
 conda_install bubblewrap=0.11
 bwrap --ro-bind / / --unshare-pid --unshare-net true || skip "needs mount, process and network namespaces"
 

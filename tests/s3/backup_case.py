@@ -1,7 +1,5 @@
 """Shared steps of the backup tests: a cluster that backs up to a bucket, and the recovery runbook."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

@@ -23,7 +23,9 @@ PRUNING = '\n[history]\nkeep = "1s"\nallow_short = true\nallow_unproven = true'
 class LifecycleCluster(BackupCase):
     def create(self):
         library, self.calendar = self.folder / "shifted_clock.so", self.folder / "calendar"
-        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, ROOT / "tests/alerts/shifted_clock.c"], check=True)
+        subprocess.run(
+            ["cc", "-std=gnu23", "-shared", "-fPIC", "-o", library, ROOT / "tests/alerts/shifted_clock.c"], check=True
+        )
         # Clients read the true time from the calendar. Each node has a clock of its own.
         self.enterContext(mock.patch.dict(os.environ, LD_PRELOAD=str(library), CLOCK_SHIFT_FILE=str(self.calendar)))
         self.day = self.lineage = 0

@@ -1,7 +1,5 @@
 """A small web server for tests: between nodes and their storage, where it lets things go wrong, or in front of a program."""
 
-from __future__ import annotations
-
 import ssl
 from collections.abc import Callable
 from contextlib import closing, suppress

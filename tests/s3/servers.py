@@ -1,7 +1,5 @@
 """Servers of S3 on this machine, and boto3 as a second opinion on what they hold."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import uuid

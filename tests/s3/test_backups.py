@@ -1,7 +1,5 @@
 """Backups to a bucket of real MinIO. The archive is in a second, locked bucket, so the nodes share no directory."""
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 

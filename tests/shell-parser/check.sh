@@ -11,6 +11,6 @@ source "$(dirname "$0")/../../scripts/tools.sh"
 corpus=${ASSENT_SHELL_CORPUS:+$(realpath "$ASSENT_SHELL_CORPUS")}
 begin_check 1 1 "$1"
 
-pip_install "$work/venv" tree-sitter==0.25.2 tree-sitter-bash==0.25.1
+pip_install "$work/venv" tree-sitter==0.27.0 tree-sitter-bash==0.25.1
 cd "$root"
 ASSENT_SHELL_CORPUS=$corpus exec "$work/venv/bin/python" tests/shell-parser/check.py "$work" "${@:2}"

@@ -1,7 +1,5 @@
 """Validates the feed's events against OCSF's schema, and delivers them to a real collector over OTLP and HEC. See check.sh."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

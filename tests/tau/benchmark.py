@@ -1,7 +1,5 @@
 """The tasks, runs and tools of the two benchmarks, read from their checkouts."""
 
-from __future__ import annotations
-
 import gc
 import importlib
 import json

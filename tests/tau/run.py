@@ -1,7 +1,5 @@
 """Replays the benchmarks' calls through a node, and prints the writes that it refuses: run.py PROGRAMS BENCHMARKS"""
 
-from __future__ import annotations
-
 import sys
 import tempfile
 from collections import Counter

@@ -14,7 +14,7 @@ import uuid
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, nullcontext, suppress
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from typing import Any
@@ -339,7 +339,7 @@ def check_assertions(desk: Desk, steps: list[Line]) -> None:
     for line in steps:
         if line["do"] in ("approve", "modify") and line["expect"]["counted"]:
             voters[line["call"]].add(line["by"])
-    end = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+    end = datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
     # This entry also completes the period.
     admin = str(desk.issue("admin", "tenant-admin"))
     desk.node.run("seal")
@@ -423,12 +423,12 @@ def console(node: Node) -> Iterator[httpx.Client]:
 def test_the_product_does_what_the_model_expects(
     node: Node, console: httpx.Client, seed: int, has_gateway: bool
 ) -> None:
-    start = datetime.now(timezone.utc)
+    start = datetime.now(UTC)
     try:
         play(node, console, HISTORIES[seed], has_gateway)
     except Exception:
         # The expectations do not hold once the daily cap has started again or a refusal has ended.
-        now = datetime.now(timezone.utc)
+        now = datetime.now(UTC)
         if now.date() == start.date() and now - start < REFUSAL_LIFETIME:
             raise
         play(node, console, HISTORIES[seed], has_gateway)

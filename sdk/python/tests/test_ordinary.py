@@ -8,7 +8,7 @@ import pickle
 import re
 from collections.abc import AsyncIterator, Iterator
 from dataclasses import dataclass
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from ipaddress import IPv4Address, IPv6Network
 from typing import Annotated, Any
@@ -44,7 +44,7 @@ class Box:
         (re.Pattern, "a+"),
         (IPv4Address, "192.0.2.1"),
         (IPv6Network, "2001:db8::/32"),
-        (datetime, datetime(2026, 1, 2, tzinfo=timezone.utc).isoformat()),
+        (datetime, datetime(2026, 1, 2, tzinfo=UTC).isoformat()),
         (dict[date, Decimal], {"2026-01-02": 1.5}),
     ],
 )

@@ -5,7 +5,7 @@ test_call_histories.py does the same for tool calls.
 
 import random
 from contextlib import suppress
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 import pytest
 from conftest import Node
@@ -143,7 +143,7 @@ def test_an_assertion_holds_only_if_nothing_contradicts_it(node, seed):
             node.stop()
             node.start()
         dice.choice([tenant, tenant, neighbour]).act(dice)
-    end = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+    end = datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
     # This entry also completes the period.
     admin = str(tenant.issue("admin", "tenant-admin"))
     node.run("seal")

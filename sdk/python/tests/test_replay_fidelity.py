@@ -74,7 +74,7 @@ def returning(client, value, hint):
         ([Line(price=Decimal(f"{each}.10")) for each in range(50)], list[Line]),
         ({"z": Total(Decimal("1.50")), "a": Total(Decimal("2"))}, dict[str, Total]),
         ({Decimal("1.10"): (Decimal("3.000"),)}, dict[Decimal, tuple[Decimal]]),
-        (dt.datetime(2026, 1, 2, tzinfo=dt.timezone.utc), dt.datetime),
+        (dt.datetime(2026, 1, 2, tzinfo=dt.UTC), dt.datetime),
         (Counter("aab"), Counter[str]),
         ({"amount": 1, "more": None}, Total),
         ((np.float32(0.1), 1), tuple[np.float32, int]),

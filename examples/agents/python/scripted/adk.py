@@ -18,7 +18,7 @@ class Scripted(BaseLlm):
 
     async def generate_content_async(
         self, llm_request: LlmRequest, stream: bool = False
-    ) -> AsyncGenerator[LlmResponse, None]:
+    ) -> AsyncGenerator[LlmResponse]:
         [*_, last] = llm_request.contents[-1].parts or []
         heard = last.function_response
         said = say(text(heard.response or {}) if heard else None)

@@ -10,6 +10,7 @@ from dataclasses import replace
 from types import MethodType
 from typing import Any
 
+from ._annotations import annotations_of
 from .interrupts import holds
 from .open_runs import OpenRuns
 from .scope import OPEN_REPLAYS, SCOPE, Holder, Scope, active, current
@@ -19,8 +20,9 @@ class Wrapper:
     """A callable that `inspect` takes for the function it wraps, even for a generator function, but that acts as soon as it is called."""
 
     def __init__(self, function: Callable[..., Any], call: Callable[..., Any]) -> None:
-        code = ("__code__", "__defaults__", "__kwdefaults__", "__annotations__")
+        code = ("__code__", "__defaults__", "__kwdefaults__")
         functools.update_wrapper(self, function, (*functools.WRAPPER_ASSIGNMENTS, *code), ())
+        self.__annotations__ = annotations_of(function)
         self._function = function
         self._call = call
 

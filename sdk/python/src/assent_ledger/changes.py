@@ -129,7 +129,7 @@ def noted_items(items: Generator[Any, Any, Any], notice: str) -> Generator[Any, 
             sent = yield last
 
 
-async def noted_items_async(items: AsyncGenerator[Any, Any], notice: str) -> AsyncGenerator[Any, None]:
+async def noted_items_async(items: AsyncGenerator[Any, Any], notice: str) -> AsyncGenerator[Any]:
     last = None
     async with aclosing(items):
         async for last in items:

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import os
-import sys
 from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
-from typing import Any, Literal, ParamSpec, TypeVar, cast, overload
+from typing import Any, Literal, ParamSpec, TypeVar, Unpack, cast, overload
 
 from . import steps
 from .approval_methods import ApprovalMethods
@@ -47,11 +46,6 @@ from .usage import checked_meter, checked_usage
 from .user_input import UserInput
 from .values import data
 from .wire import CheckResponse, EvaluateResponse, Usage
-
-if sys.version_info >= (3, 11):
-    from typing import Unpack
-else:
-    from typing_extensions import Unpack
 
 P = ParamSpec("P")
 R = TypeVar("R")

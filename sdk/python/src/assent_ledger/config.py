@@ -6,7 +6,7 @@ import os
 import re
 import secrets
 import ssl
-import sys
+import tomllib
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
@@ -17,11 +17,6 @@ from .errors import Undecided
 from .identity import Identity
 from .svid import Svid
 from .trust import Pinned
-
-if sys.version_info >= (3, 11):
-    import tomllib
-else:
-    import tomli as tomllib
 
 KEY = re.compile("[0-9a-f]{64}")
 KEYS = {

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Literal, TypedDict
+from typing import Any, Literal, TypedDict, Unpack
 
 from . import request_id
 from .asking import Steps, ask
@@ -17,11 +16,6 @@ from .replay import replay_of
 from .scope import current
 from .steps import Caller
 from .values import data
-
-if sys.version_info >= (3, 11):
-    from typing import Unpack
-else:
-    from typing_extensions import Unpack
 
 ENTRY_TYPE = "assent.application.event"
 

@@ -10,6 +10,7 @@ from inspect import BoundArguments, Parameter
 from types import SimpleNamespace
 from typing import Any
 
+from ._annotations import signature_of
 from .arguments import Encoder
 from .errors import Undecided
 from .frameworks import is_config, is_context, is_hidden, is_injected
@@ -64,7 +65,7 @@ class Function:
         """Under a plain decorator, only a call shows whether the result has to be awaited."""
         self.is_lazy = self.yields or self.wraps_async or is_generator_function(inner)
         self._encoder = encoder
-        self._signature = inspect.signature(function)
+        self._signature = signature_of(function)
         parameters = self._signature.parameters
         if isinstance(leave_out, str) and len(leave_out) > 1:
             raise ValueError(f"leave_out is a list; write [{leave_out!r}]")
@@ -84,7 +85,7 @@ class Function:
     def _parameters_of(self, option: str, function: Callable[..., Any] | None, example: str) -> list[str]:
         if function is not None and not callable(function):
             raise TypeError(f"{option} is a function of the tool's parameters, such as `lambda {example}`")
-        names = list(inspect.signature(function).parameters) if function else []
+        names = list(signature_of(function).parameters) if function else []
         if unknown := set(names) - self._signature.parameters.keys():
             raise ValueError(f"{self.name} has no parameter {', '.join(sorted(unknown))} for its {option}")
         return names

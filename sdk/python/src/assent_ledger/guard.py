@@ -150,7 +150,7 @@ class Guard:
                     raise
                 yield error.for_model()
 
-        async def items_async(*call: Any) -> AsyncGenerator[Any, None]:
+        async def items_async(*call: Any) -> AsyncGenerator[Any]:
             try:
                 with self.attributed(function.name):
                     if playback := replayed(*call):
@@ -311,9 +311,7 @@ class Guard:
         self._connection.finish(outcome)
         return result
 
-    async def _items_async(
-        self, execution: Execution, generator: AsyncGenerator[Any, Any]
-    ) -> AsyncGenerator[Any, None]:
+    async def _items_async(self, execution: Execution, generator: AsyncGenerator[Any, Any]) -> AsyncGenerator[Any]:
         items = execution.items = Items()
         try:
             await self._connection.do_async(execution.announce_labels())

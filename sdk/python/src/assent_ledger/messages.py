@@ -8,7 +8,7 @@ import secrets
 from base64 import b64decode, b64encode
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode
@@ -164,7 +164,7 @@ class Messages:
             if self._key is None:
                 raise ValueError("sending needs a key; use assent.messages(SigningKey.load(key_id, path))")
             identity = yield from self._operations.identity()
-            content, now = compact(said).encode(), datetime.now(timezone.utc)
+            content, now = compact(said).encode(), datetime.now(UTC)
             message = options(run_id=scope.run_id, capabilities=granted, recipient_run_id=run) | {
                 "schema_version": "v1",
                 "time": stamp(now),

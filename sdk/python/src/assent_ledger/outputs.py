@@ -216,7 +216,7 @@ def failure(error: BaseException, count: Iterator[int] | None = None) -> dict[st
         described |= {name: each for name, each in (("nested", nested), ("omitted", omitted)) if each}
         if is_small(list(error.args)):
             described["args"] = list(error.args)
-        if "builtins:BaseExceptionGroup" in described["classes"]:
+        if isinstance(error, BaseExceptionGroup):
             described["args"] = [error.args[0]]
             described["exceptions"] = [failure(each, count) for each in error.args[1]]
         output["exception"] = described

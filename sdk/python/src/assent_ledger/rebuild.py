@@ -19,6 +19,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from decimal import Decimal
 from typing import Any
 
+from ._annotations import annotations_of
 from .fidelity import UNRESTORABLE, count_of, losses, with_places
 from .frameworks import is_among
 from .interrupts import ordinary, tolerated
@@ -36,7 +37,7 @@ def return_hint(function: Callable[..., Any]) -> Any:
         inner = inspect.unwrap(function)
         inner = inspect.unwrap(getattr(inner, "func", inner))
         inner = inner if inspect.isroutine(inner) else type(inner).__call__
-        one = types.SimpleNamespace(__annotations__={"return": inner.__annotations__["return"]})
+        one = types.SimpleNamespace(__annotations__={"return": annotations_of(inner)["return"]})
         nonlocals = inspect.getclosurevars(inner).nonlocals
         hint = typing.get_type_hints(one, inner.__globals__, dict(nonlocals))["return"]
     except ordinary():
@@ -267,7 +268,7 @@ def hints_of(kind: Any) -> dict[str, Any]:
         # Some names are known to type checkers only. The other fields still have their types.
         hints: dict[str, Any] = {}
         for base in reversed(kind.__mro__):
-            for name, annotation in inspect.get_annotations(base).items():
+            for name, annotation in annotations_of(base).items():
                 with tolerated():
                     one = types.SimpleNamespace(__annotations__={name: annotation})
                     hints |= typing.get_type_hints(one, vars(sys.modules[base.__module__]))

@@ -164,7 +164,7 @@ class Replay:
             if missing := next((slot for slot in self._slots if not (slot.is_claimed or slot.is_optional)), None):
                 if error is None or isinstance(error, ReplayError):
                     self.fail(self._difference(missing.call, None))
-                elif not self._failure and hasattr(error, "add_note"):
+                elif not self._failure:
                     # The agent's own exception is the reason, and must not be hidden.
                     error.add_note(f"The replay of {self.recording.run_id} had yet to make the call {missing.call}")
             self._has_ended = True
@@ -230,7 +230,6 @@ class Replay:
         try:
             while not slot.turn.is_set():
                 waiting = len(self._queue)
-                # Before Python 3.12, `wait_for` drops a cancellation that arrives together with the result.
                 await asyncio.wait([turn], timeout=self.wait)
                 self._overtake(slot, waiting)
             for _ in range(LOOP_TURNS):

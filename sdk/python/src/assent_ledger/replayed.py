@@ -104,7 +104,7 @@ class Playback:
         is_replaced = "replacement_tool" in (self.slot.decision or {}).get("terms", {})
         return self.form.endswith("items") or (isinstance(self.slot.outcome.get("value"), list) and not is_replaced)
 
-    def items(self) -> Generator[Any, None, None]:
+    def items(self) -> Generator[Any]:
         outcome = self.slot.outcome
         recorded = outcome.get("value") or outcome.get("items") or []
         if not isinstance(recorded, list):
@@ -116,7 +116,7 @@ class Playback:
         if outcome["type"] != "result":
             self._value()
 
-    async def items_async(self) -> AsyncGenerator[Any, None]:
+    async def items_async(self) -> AsyncGenerator[Any]:
         for item in self.items():
             yield item
 
