@@ -20,8 +20,7 @@ debug=$target/debug
 selection=(--workspace --features assent-verifier/replay)
 
 rust() {
-    # The older version compiles with our minimum Rust version.
-    conda_install cargo-nextest=0.9.132 || cargo_install cargo-nextest 0.9.128
+    conda_install cargo-nextest=0.9.132 || cargo_install cargo-nextest 0.9.155
     export ASSENT_TEST_TIMES=$target/test-times.txt
     : >"$ASSENT_TEST_TIMES"
     cargo nextest run "${selection[@]}" --test-threads $((2 * $(nproc) + 1)) "$@"

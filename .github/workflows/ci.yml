@@ -17,7 +17,7 @@ jobs:
     runs-on: ubuntu-24.04
     # Debian, because Ubuntu packages Chromium only as a snap.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # The fault tests kill processes, whose children need a reaper.
       options: --init --shm-size 1g
     timeout-minutes: 120

@@ -15,8 +15,8 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { name: linux-x86_64, runner: ubuntu-24.04, image: "rust:1.95-bookworm" }
-          - { name: linux-aarch64, runner: ubuntu-24.04-arm, image: "rust:1.95-bookworm" }
+          - { name: linux-x86_64, runner: ubuntu-24.04, image: "rust:1.100-bookworm" }
+          - { name: linux-aarch64, runner: ubuntu-24.04-arm, image: "rust:1.100-bookworm" }
           - { name: darwin-arm64, runner: macos-15, image: "" }
     runs-on: ${{ matrix.runner }}
     container:
@@ -37,11 +37,12 @@ jobs:
       - if: runner.os == 'Linux'
         uses: ./.github/actions/prepare
       - if: runner.os == 'macOS'
-        name: Install Rust and the GNU tools that the scripts use
+        name: Install Rust, Python, Node.js and the GNU tools that the scripts use
         run: |
-          rustup toolchain install 1.95 --profile minimal
-          rustup default 1.95
-          brew install bash coreutils flock gnu-tar
+          rustup toolchain install 1.100 --profile minimal
+          rustup default 1.100
+          brew install bash coreutils flock gnu-tar node@26 "python@$(<.python-version)"
+          printf '%s\n' "$(brew --prefix node@26)/bin" "$(brew --prefix "python@$(<.python-version)")/libexec/bin" >>"$GITHUB_PATH"
           printf '%s\n' "$(brew --prefix)"/opt/{coreutils,gnu-tar}/libexec/gnubin >>"$GITHUB_PATH"
           echo "LIBCLANG_PATH=$(xcode-select --print-path)/Toolchains/XcodeDefault.xctoolchain/usr/lib/libclang.dylib" >>"$GITHUB_ENV"
       - name: Check that the tag names the version

@@ -31,7 +31,7 @@ jobs:
         suites: ${{ fromJSON(needs.list.outputs.lines) }}
     runs-on: ubuntu-24.04
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # Some suites mount file systems and create namespaces.
       options: --init --shm-size 1g --privileged
     timeout-minutes: 350

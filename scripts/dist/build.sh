@@ -12,7 +12,7 @@ source "$(dirname "$0")/../tools.sh"
 begin_check 1 1 "$1"
 cd "$root"
 
-readonly GLIBC=2.28 GCC=14 MACOS=13.0
+readonly GLIBC=2.28 GCC=16 MACOS=13.0
 readonly SHIPPED=(assentd assent assent-verify assent-gateway assent-console)
 # The same in both stages, because features are a part of the symbol names.
 readonly PACKAGES=(--package=assent-{node,client,verifier,gateway,console,benches,kernel} --features assent-verifier/replay)

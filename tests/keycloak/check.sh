@@ -17,7 +17,7 @@ download() {
         sha256sum --check --quiet <<<"$SHA256  $keycloak/keycloak-quarkus-dist-$VERSION.zip"
 }
 
-has java mvn || conda_install openjdk=21 maven=3 || apt_install maven
+has java mvn || conda_install openjdk=25 maven=3 || apt_install maven
 cached_install "keycloak-$VERSION" download
 
 # The MCP clients and servers are those of the mcp-servers suite. Node.js looks for packages beside the file that imports them.

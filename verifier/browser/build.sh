@@ -20,7 +20,8 @@ flags=(-Clink-arg=-zstack-size=8388608 "--remap-path-prefix=${CARGO_HOME:-$HOME/
 CARGO_ENCODED_RUSTFLAGS=$(IFS=$'\x1f' && echo "${flags[*]}")
 export CARGO_ENCODED_RUSTFLAGS
 # In a separate directory, because the compiler may differ from that of the other builds.
-options=(--locked --package assent-verifier-browser --target "$WASM" --profile browser --target-dir "$target")
+# The newest Rust for WebAssembly in conda-forge is older than `rust-version`.
+options=(--locked --ignore-rust-version --package assent-verifier-browser --target "$WASM" --profile browser --target-dir "$target")
 [[ ${2:-} != --lint ]] || CLIPPY_CONF_DIR=$PWD cargo clippy "${options[@]}" -- -D warnings
 cargo build "${options[@]}"
 version=$(cargo pkgid)
