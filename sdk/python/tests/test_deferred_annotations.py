@@ -34,7 +34,7 @@ def test_a_generator_may_name_a_type_that_only_type_checkers_know(assent: Assent
     def items(limit: int, price: Decimal | None = None) -> Iterator[int]:
         yield from range(limit)
 
-    with assent.run() as run:
+    with assent.run("deferred") as run:
         assert list(run.bind(items)(2)) == [0, 1]
     assert assent.tool(items).__name__ == "items"
 

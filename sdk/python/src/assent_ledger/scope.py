@@ -14,7 +14,7 @@ import threading
 import weakref
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from contextvars import ContextVar
+from contextvars import Context, ContextVar
 from dataclasses import dataclass, field, replace
 from types import FrameType
 from typing import TYPE_CHECKING
@@ -246,12 +246,24 @@ def set_in_awaiting_task(owner: FrameType, scope: Scope) -> None:
     if isinstance(future, asyncio.Future):
 
         def set_scope() -> None:
-            for _, context in getattr(future, "_callbacks", None) or ():
+            for context in _awaiting_contexts(future):
                 context.run(SCOPE.set, scope)
 
         # The loop may be closed. Otherwise it runs this before it receives the worker's result.
         with suppress(RuntimeError):
             future.get_loop().call_soon_threadsafe(set_scope)
+
+
+def _awaiting_contexts(future: object) -> Iterator[Context]:
+    """The contexts of a future's callbacks. AnyIO 4.17 uses `asyncio.wait`, whose callback wakes the task through a second future."""
+    for callback, context in getattr(future, "_callbacks", None) or ():
+        yield context
+        if (
+            inspect.isfunction(callback)
+            and "waiter" in (names := callback.__code__.co_freevars)
+            and callback.__closure__
+        ):
+            yield from _awaiting_contexts(callback.__closure__[names.index("waiter")].cell_contents)
 
 
 def current_task() -> asyncio.Task[object] | None:
