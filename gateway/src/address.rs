@@ -44,7 +44,7 @@ fn network(text: &str) -> Option<Network> {
 /// Splits `host:port` or `[host]:port`, where the port may be missing.
 pub fn split_port(text: &str) -> (&str, Option<&str>) {
     if let Some((host, rest)) = text.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
-        return (host, Some(rest.strip_prefix(':').unwrap_or(rest)).filter(|_| !rest.is_empty()));
+        return (host, (!rest.is_empty()).then_some(rest.strip_prefix(':').unwrap_or(rest)));
     }
     text.split_once(':').filter(|(_, port)| !port.contains(':')).map_or((text, None), |(host, port)| (host, Some(port)))
 }

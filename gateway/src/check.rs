@@ -86,7 +86,7 @@ async fn ledger(config: &Config, secrets: &Secrets, is_offline: bool) -> Result<
         .mcp
         .iter()
         .map(|(name, server)| server.environment.as_ref().unwrap_or(name))
-        .chain(Some(&config.environment).filter(|_| config.mcp.is_empty()));
+        .chain(config.mcp.is_empty().then_some(&config.environment));
     let calls = config
         .tools
         .keys()

@@ -288,8 +288,7 @@ impl Enforcer {
         if status == v1::Completion::Success {
             return CallResult::Done(RawValue::from_string(shown).unwrap_or_default());
         }
-        let record =
-            Some(&shown).filter(|_| has_output).and_then(|shown| serde_json::from_str::<FailureRecord>(shown).ok());
+        let record = has_output.then_some(&shown).and_then(|shown| serde_json::from_str::<FailureRecord>(shown).ok());
         let (message, output) = record.map_or((shown, None), |record| (record.message, Some(record.output)));
         CallResult::Failed(Failure { may_have_run: status == v1::Completion::Unknown, message, output })
     }

@@ -205,12 +205,18 @@ macro_rules! text_newtype {
 
 text_newtype!(
     /// A ledger's name: the origin line of its checkpoints and the name of its log key. Neither spaces nor `+` (C2SP key names).
-    Origin, "ledger origin", limits::ORIGIN_BYTES_MAX, "letters, digits and . _ - / :",
+    Origin,
+    "ledger origin",
+    limits::ORIGIN_BYTES_MAX,
+    "letters, digits and . _ - / :",
     [*b"az", *b"AZ", *b"09", *b"-/", *b"::", *b"__"]
 );
 text_newtype!(
     /// A tenant's name; `-` is the system tenant.
-    TenantId, "tenant", limits::TENANT_BYTES_MAX, "lower-case letters, digits and . _ -",
+    TenantId,
+    "tenant",
+    limits::TENANT_BYTES_MAX,
+    "lower-case letters, digits and . _ -",
     [*b"az", *b"09", *b"-.", *b"__"]
 );
 

@@ -22,7 +22,7 @@ impl StalledDisk {
         let home = tempfile::tempdir().unwrap();
         fs::write(home.path().join("stall.c"), SHIM).unwrap();
         let built = Command::new("cc")
-            .args(["-shared", "-fPIC", "-o", "stall.so", "stall.c", "-ldl"])
+            .args(["-std=gnu23", "-shared", "-fPIC", "-o", "stall.so", "stall.c", "-ldl"])
             .current_dir(home.path())
             .output()
             .expect("a hanging disk needs the C compiler `cc`");

@@ -131,7 +131,7 @@ async fn assert_restores(real: &RealCluster, size: u64) {
 #[cfg(target_os = "linux")]
 fn hang_library(dir: &Path) -> (PathBuf, PathBuf) {
     let (library, mut cc) = (dir.join("hang.so"), Command::new("cc"));
-    cc.args(["-shared", "-fPIC", "-o"]).arg(&library).arg(testdata("hang.c")).arg("-ldl");
+    cc.args(["-std=gnu23", "-shared", "-fPIC", "-o"]).arg(&library).arg(testdata("hang.c")).arg("-ldl");
     assert!(cc.status().unwrap().success());
     (library, dir.join("hang"))
 }

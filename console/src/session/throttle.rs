@@ -18,7 +18,7 @@ impl Throttle {
         if debts.len() >= SIGN_IN_ADDRESSES_MAX {
             debts.retain(|_, until| *until > now);
         }
-        let key = Some(address).filter(|_| debts.len() < SIGN_IN_ADDRESSES_MAX || debts.contains_key(&Some(address)));
+        let key = (debts.len() < SIGN_IN_ADDRESSES_MAX || debts.contains_key(&Some(address))).then_some(address);
         let until = debts.entry(key).or_insert(now);
         let next = (*until).max(now) + SIGN_IN_INTERVAL;
         let is_allowed = next <= now + SIGN_IN_INTERVAL * SIGN_IN_BURST;

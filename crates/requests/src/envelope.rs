@@ -37,7 +37,7 @@ impl<'a> Object<'a> {
     fn millionths(&mut self, name: &str, max: u32) -> Result<Option<u64>, Malformed> {
         let right = format!("a number from 0 to {max}");
         let Some(number) = self.value::<f64>(name, &right)? else { return Ok(None) };
-        let scaled = Some(number.abs()).filter(|_| (0.0..=f64::from(max)).contains(&number));
+        let scaled = (0.0..=f64::from(max)).contains(&number).then_some(number.abs());
         let scaled = scaled.and_then(|number| format!("{:.0}", number * 1e6).parse().ok());
         scaled.map(Some).ok_or_else(|| self.wrong(name, &number.to_string(), &right))
     }

@@ -16,13 +16,12 @@ pub struct Binaries {
 }
 
 impl Binaries {
-    /// The programs beside the running one. A test binary lies one folder deeper, in `deps`.
+    /// The programs beside the running one. Cargo puts a test binary four levels deeper, in `build/PACKAGE/HASH/out`.
     pub fn find() -> Result<Self> {
         let own = std::env::current_exe()
             .map_err(|e| HarnessError::new(format!("cannot determine the path of this executable: {e}")))?;
         let folder = own.parent().unwrap_or(Path::new("."));
-        let folder = if folder.ends_with("deps") { folder.parent().unwrap_or(folder) } else { folder };
-        Self::in_folder(folder)
+        Self::in_folder(folder.ancestors().nth(4).filter(|_| folder.ends_with("out")).unwrap_or(folder))
     }
 
     /// The programs in a folder; all of them must be there.

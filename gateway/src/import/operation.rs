@@ -339,7 +339,7 @@ impl<'a> Draft<'a> {
             }
             settings.fields.retain(|name, _| name.len() <= NAME_BYTES_MAX);
         }
-        self.content_type = Some(media).filter(|_| rank > 0);
+        self.content_type = (rank > 0).then_some(media);
         let (schema, hint) = (member(content, "schema"), member(body, "description"));
         self.inputs.insert(
             "body".to_owned(),

@@ -42,7 +42,7 @@ fn declared_charset(bytes: &[u8], content_type: &str) -> Option<String> {
         .split(|c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c))
         .next()?;
     // A declaration that is readable as ASCII cannot be right about UTF-16.
-    Some(label.to_owned()).filter(|_| Encoding::for_label(label.as_bytes()).is_some_and(Encoding::is_ascii_compatible))
+    Encoding::for_label(label.as_bytes()).is_some_and(Encoding::is_ascii_compatible).then_some(label.to_owned())
 }
 
 /// The `charset` parameter of a content type.

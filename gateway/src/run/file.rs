@@ -84,13 +84,12 @@ impl File {
     }
 
     fn resolve(&self, text: &str) -> Option<String> {
-        let path = Some(Path::new(text)).filter(|_| text.len() <= PATH_BYTES_MAX)?;
+        let path = (text.len() <= PATH_BYTES_MAX).then_some(Path::new(text))?;
         let root = self.open_root().ok()?;
         let below_root = self.root_paths.iter().find_map(|root| path.strip_prefix(root).ok());
         let path = Path::new(".").join(below_root.or(path.strip_prefix("/").ok()).unwrap_or(path));
         // `remove` takes a link itself, and `write` may name a file that does not exist yet.
-        let whole =
-            Some(&path).filter(|_| self.action != FileAction::Remove).and_then(|path| root.canonicalize(path).ok());
+        let whole = (self.action != FileAction::Remove).then_some(&path).and_then(|path| root.canonicalize(path).ok());
         let by_parent = || Some(root.canonicalize(path.parent()?).ok()?.join(path.file_name()?));
         let resolved = whole.or_else(by_parent).or(Some(path.clone()).filter(|path| !has_parent_step(path)))?;
         let names: Option<Vec<&str>> = resolved.iter().filter(|name| *name != ".").map(|name| name.to_str()).collect();

@@ -139,7 +139,7 @@ impl<'b> Extraction<'b> {
             let key = clause.key.as_ref().map_or(Some(String::new()), |key| self.key(key, operands))?;
             let json = self.value(&clause.value, operands)?.to_json();
             bytes += ITEM_BYTES + key.len() + json.len();
-            rows.push((key, FactValue::of_json(Some(json).filter(|_| bytes <= FACT_BYTES_MAX)?)?));
+            rows.push((key, FactValue::of_json((bytes <= FACT_BYTES_MAX).then_some(json)?)?));
         }
         Some(rows)
     }

@@ -307,7 +307,7 @@ pub(super) struct WithTables<'f, F>(&'f F, Option<&'f Object>);
 impl<'f, F> WithTables<'f, F> {
     /// The input of a tool that lists no facts has no such member, as in earlier kernel versions.
     pub(super) fn of(facts: &'f F, tool: &Tool, tables: &'f Object) -> Self {
-        WithTables(facts, Some(tables).filter(|_| !tool.facts.for_rego.is_empty()))
+        WithTables(facts, (!tool.facts.for_rego.is_empty()).then_some(tables))
     }
 }
 

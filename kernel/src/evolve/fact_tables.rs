@@ -216,7 +216,7 @@ fn remember(
     };
     let is_read = rows.is_some();
     let rows: Vec<_> = match rows {
-        Some(rows) => rows.into_iter().map(|(key, value)| (key, Some(value).filter(|_| !is_stale))).collect(),
+        Some(rows) => rows.into_iter().map(|(key, value)| (key, (!is_stale).then_some(value))).collect(),
         None => {
             for call in calls.iter().filter(|call| call.key.is_none()) {
                 lose_effect(table, (None, call.change), outcome.template.entry);

@@ -93,7 +93,7 @@ impl FactsPayload {
         };
         let exceeds = Value::Array(self.exceeds.iter().map(shown).collect());
         let members = [
-            ("exceeds", Some(exceeds).filter(|_| !self.exceeds.is_empty())),
+            ("exceeds", (!self.exceeds.is_empty()).then_some(exceeds)),
             ("keeps_arguments", self.keeps_arguments.then_some(Value::Bool(true))),
             ("relied_on", Some(reads)),
         ];

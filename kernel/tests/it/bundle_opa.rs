@@ -249,7 +249,7 @@ fn an_entry_point_that_names_no_rule_is_named() {
 
 #[test]
 fn hostile_archives_are_refused_within_bounds() {
-    for kind in [b'1', b'2', b'3', b'4', b'6', b'7', b'K', b'S', b'V'] {
+    for kind in *b"123467KSV" {
         assert!(refusal(&gzip(&tar(&[("a", kind, b"")]))).contains("neither"), "{kind}");
     }
     let renamed =

@@ -52,7 +52,7 @@ pub(super) fn put(
                     || offboardings.iter().any(|(end, _)| end.tenant == entry.tenant && entry.seq < end.seq);
             let source =
                 rules.history_can_be_pruned.then(|| Source { entry: entry.seq, tenant: tag_of(entry.tenant.as_str()) });
-            let key = KeyRow { wrapped: Some(wrapped).filter(|_| !is_erased), place, source };
+            let key = KeyRow { wrapped: (!is_erased).then_some(wrapped), place, source };
             if is_ordered { wrapped_keys::put(batch, commitment, key) } else { key.put(batch, commitment) }?;
         }
         row.iter_mut().filter(|row| row.bytes.len() >= ROW_BYTES).try_for_each(|row| row.put(batch))?;

@@ -106,7 +106,7 @@ pub fn unescaped(text: &str) -> Option<String> {
 
 /// The ascending, disjoint ranges of a text in which `find` finds something behind one to `layers` layers of escapes.
 fn find_escaped(text: &str, layers: usize, find: &impl Fn(&str) -> Vec<Range<usize>>) -> Vec<Range<usize>> {
-    let Some(plain) = Some(text).filter(|_| layers > 0).and_then(unescaped) else { return Vec::new() };
+    let Some(plain) = (layers > 0).then_some(text).and_then(unescaped) else { return Vec::new() };
     let mut found = [find(&plain), find_escaped(&plain, layers - 1, find)].concat();
     found.retain(|range| !range.is_empty());
     found.sort_unstable_by_key(|range| range.start);
@@ -116,7 +116,7 @@ fn find_escaped(text: &str, layers: usize, find: &impl Fn(&str) -> Vec<Range<usi
     for (start, (length, character)) in units(text).filter(|(_, (_, character))| character.is_some()) {
         if position >= end {
             let Some(next) = found.peek() else { break };
-            ranges.extend(Some(start..start).filter(|_| next.start <= position));
+            ranges.extend((next.start <= position).then_some(start..start));
         }
         while let Some(next) = found.next_if(|next| next.start <= position) {
             end = end.max(next.end);

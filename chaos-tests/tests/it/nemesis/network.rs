@@ -88,7 +88,7 @@ pub fn source_address(node: usize) -> Ipv4Addr {
 /// Compiles the library that makes a process dial from `$SOURCE_ADDRESS`.
 pub fn compile_source_library(directory: &Path) -> PathBuf {
     std::fs::write(directory.join("source.c"), include_str!("source_address.c")).unwrap();
-    let arguments = ["-shared", "-fPIC", "-o", "source.so", "source.c", "-ldl"];
+    let arguments = ["-std=gnu23", "-shared", "-fPIC", "-o", "source.so", "source.c", "-ldl"];
     let built = Command::new("cc").args(arguments).current_dir(directory).output().expect("the C compiler `cc`");
     assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
     directory.join("source.so")

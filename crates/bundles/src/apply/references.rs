@@ -162,7 +162,7 @@ pub async fn check_transition(
             continue;
         };
         // Runtime rules compile only with their policy, and Rego computes its conditions, so each of their words counts.
-        let references = Some(&source).filter(|_| layer != RUNTIME).and_then(|it| (plan.declared.find_issuers)(it));
+        let references = (layer != RUNTIME).then_some(&source).and_then(|it| (plan.declared.find_issuers)(it));
         let words = if references.is_some() { in_rego(&source) } else { words_beside_issuer(&source) };
         let references = references.unwrap_or_default();
         for name in removed {

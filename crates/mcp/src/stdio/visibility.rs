@@ -82,7 +82,7 @@ impl Relay {
     /// Notifies the client whenever another policy hides other tools.
     pub async fn watch(self: Arc<Self>) {
         let mut activation = self.proxy.state.last_activation();
-        for tick in 1u64.. {
+        for tick in 1..=u64::MAX {
             sleep(TICK).await;
             let before = std::mem::replace(&mut activation, self.proxy.state.last_activation());
             let is_polled = !self.proxy.state.is_local && tick.is_multiple_of(POLL_TICKS);

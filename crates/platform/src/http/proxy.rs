@@ -83,7 +83,7 @@ fn is_listed(list: &str, url: &Url) -> bool {
     let hosts: Vec<&str> =
         list.split(',').map(str::trim).map(|host| host.strip_suffix(&port).unwrap_or(host)).collect();
     let plain: Vec<&str> = hosts.iter().map(|host| host.trim_matches(['*', '[', ']'])).collect();
-    let matcher = Matcher::builder().all("http://proxy").no(plain.join(",")).build();
+    let matcher = Matcher::builder().all("http://proxy").no(plain.join(",")).build_lossy();
     hosts.contains(&"*")
         || url.origin().ascii_serialization().parse().is_ok_and(|uri| matcher.intercept(&uri).is_none())
 }

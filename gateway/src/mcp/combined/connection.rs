@@ -310,8 +310,8 @@ impl Connection {
         }
         let repeated = [
             (SESSION, self.link.1.as_deref()),
-            (VERSION, Some(self.link.0.as_str()).filter(|_| method != "initialize")),
-            (METHOD, Some(method).filter(|_| self.link.is_stateless())),
+            (VERSION, (method != "initialize").then_some(self.link.0.as_str())),
+            (METHOD, self.link.is_stateless().then_some(method)),
         ];
         headers
             .extend(repeated.into_iter().filter_map(|(name, value)| Some((name, value?.parse::<HeaderValue>().ok()?))));

@@ -58,7 +58,7 @@ pub async fn handle(
     let caller = caller.for_end_user(mediator.end_user().map(str::to_owned)).map_err(BadRequest::new)?;
     let parent = traced::of_message(&headers, text.as_bytes());
     let watched = streams::is_open_ended(&method, message.as_ref()).then(|| gateway.clone());
-    let _ticket = Some(ticket).filter(|_| watched.is_none());
+    let _ticket = watched.is_none().then_some(ticket);
     let request = Arc::new(Request { gateway, caller, mediator, session, headers: passed, parent, _ticket });
     let response = match message {
         Some(message) => Box::pin(dispatch(request, message)).await?,

@@ -230,7 +230,7 @@ impl Session {
     /// The stream of the messages that belong to no request. It replaces an earlier one, whose client may have vanished.
     pub fn listen(&self) -> Messages {
         let ((sender, mut received), mut state) = (mpsc::channel(1), self.state());
-        state.listener = Some(sender).filter(|_| !self.token.is_cancelled());
+        state.listener = (!self.token.is_cancelled()).then_some(sender);
         let live = stream::poll_fn(move |context| received.poll_recv(context));
         stream::iter(state.take_backlog()).chain(live).map(Ok).boxed()
     }

@@ -39,13 +39,13 @@ impl Svid {
         let listed = jwt.header.get("x5c").and_then(Value::as_array).filter(|list| list.len() <= CHAIN_MAX);
         let chain: Vec<_> =
             listed.and_then(|list| list.iter().map(certificate).collect::<Option<_>>()).ok_or(TokenError::Chain)?;
-        let parsed = chain.iter().map(|der| Certificate::from_der(der).map(|read| read.tbs_certificate));
+        let parsed = chain.iter().map(|der| Certificate::from_der(der).map(|read| read.tbs_certificate().clone()));
         let parsed = parsed.collect::<Result<Vec<_>, _>>()?;
         let (leaf, intermediates) = parsed.split_first().ok_or(TokenError::Chain)?;
         check_binding(jwt, exchange, now)?;
         check_signature(jwt, leaf)?;
         check_usage(leaf, intermediates)?;
-        let expires = parsed.iter().map(|one| one.validity.not_after.to_unix_duration().as_secs()).min().unwrap_or(0);
+        let expires = parsed.iter().map(|one| one.validity().not_after.to_unix_duration().as_secs()).min().unwrap_or(0);
         if expires <= now.0 / 1_000_000 {
             return Err(TokenError::SvidExpired(expires));
         }
@@ -83,21 +83,21 @@ fn check_signature(jwt: &Jwt<'_>, leaf: &TbsCertificate) -> Result<(), TokenErro
         "RS256" => &signature::RSA_PKCS1_2048_8192_SHA256,
         other => return Err(TokenError::ProofAlgorithm(other)),
     };
-    let key = UnparsedPublicKey::new(algorithm, leaf.subject_public_key_info.subject_public_key.raw_bytes());
+    let key = UnparsedPublicKey::new(algorithm, leaf.subject_public_key_info().subject_public_key.raw_bytes());
     key.verify(jwt.signed.as_bytes(), &jwt.signature).map_err(|_| TokenError::ProofSignature)
 }
 
 /// The constraints of the X.509-SVID standard. Path validation ignores key usage.
 fn check_usage(leaf: &TbsCertificate, intermediates: &[TbsCertificate]) -> Result<(), TokenError> {
-    if leaf.get::<BasicConstraints>()?.is_some_and(|(_, constraints)| constraints.ca) {
+    if leaf.get_extension::<BasicConstraints>()?.is_some_and(|(_, constraints)| constraints.ca) {
         return Err(TokenError::LeafIsAuthority);
     }
-    let usage = leaf.get::<KeyUsage>()?;
+    let usage = leaf.get_extension::<KeyUsage>()?;
     if !usage.is_some_and(|(_, usage)| usage.digital_signature() && !usage.key_cert_sign() && !usage.crl_sign()) {
         return Err(TokenError::LeafKeyUsage);
     }
     for signer in intermediates {
-        if !signer.get::<KeyUsage>()?.is_some_and(|(_, usage)| usage.key_cert_sign()) {
+        if !signer.get_extension::<KeyUsage>()?.is_some_and(|(_, usage)| usage.key_cert_sign()) {
             return Err(TokenError::IntermediateKeyUsage);
         }
     }
@@ -105,7 +105,7 @@ fn check_usage(leaf: &TbsCertificate, intermediates: &[TbsCertificate]) -> Resul
 }
 
 fn spiffe_id(leaf: &TbsCertificate) -> Result<String, TokenError> {
-    let names = leaf.get::<SubjectAltName>()?.map(|(_, names)| names.0).unwrap_or_default();
+    let names = leaf.get_extension::<SubjectAltName>()?.map(|(_, names)| names.0).unwrap_or_default();
     let uris = names.iter().filter_map(|name| match name {
         GeneralName::UniformResourceIdentifier(uri) => Some(uri.as_str()),
         _ => None,

@@ -43,6 +43,8 @@ fn issue(issuer: &CertifiedIssuer<'_, KeyPair>, name: &str, spiffe: &str) -> Res
     params.subject_alt_names.push(SanType::URI(spiffe.try_into()?));
     params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
+    // Python's default TLS settings require it.
+    params.use_authority_key_identifier_extension = true;
     let key = KeyPair::generate()?;
     let certificate = params.signed_by(&key, issuer)?;
     Ok(Pem { certificate: certificate.pem(), key: key.serialize_pem() })

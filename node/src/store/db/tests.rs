@@ -121,7 +121,7 @@ fn a_universal_compaction_rewrites_every_table_while_a_family_is_being_added() {
 fn a_merged_table_of_the_state_has_one_kind_of_record() {
     let folder = tempfile::tempdir().unwrap();
     let db = Db::open(folder.path(), true).unwrap();
-    for name in [b'a', b'b'] {
+    for name in *b"ab" {
         let mut batch = db.batch();
         [14, 21, 22].into_iter().for_each(|kind| batch.put(Column::State, &[kind, name], b"record").unwrap());
         batch.write().unwrap();

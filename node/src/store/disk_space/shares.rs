@@ -72,7 +72,7 @@ impl Room {
     /// keep every later kill switch and erasure from this follower.
     pub(crate) fn take_catch_up(&self, bytes: u64) -> bool {
         let add = |used: u64| used.checked_add(bytes).filter(|sum| *sum <= self.reserve_bytes / CATCH_UP_PART);
-        self.catch_up_bytes.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add).is_ok()
+        self.catch_up_bytes.try_update(Ordering::Relaxed, Ordering::Relaxed, add).is_ok()
     }
 
     pub(super) fn reset_shares(&self) {

@@ -158,10 +158,9 @@ fn decode(certificate: &CertificateDer<'_>) -> Result<Certificate, Error> {
 
 /// Whether a certificate without alternative names has the host as its common name, as those made by PostgreSQL's manual do.
 fn has_common_name(certificate: &Certificate, host: &str) -> bool {
-    let certificate = &certificate.tbs_certificate;
-    let mut attributes = certificate.subject.0.iter().flat_map(|names| names.0.iter());
-    let name = attributes.find(|attribute| attribute.oid == COMMON_NAME);
-    matches!(certificate.get::<SubjectAltName>(), Ok(None))
+    let certificate = certificate.tbs_certificate();
+    let name = certificate.subject().iter().find(|attribute| attribute.oid == COMMON_NAME);
+    matches!(certificate.get_extension::<SubjectAltName>(), Ok(None))
         && name.is_some_and(|name| name.value.value().eq_ignore_ascii_case(host.as_bytes()))
 }
 
@@ -178,7 +177,7 @@ impl ServerCertVerifier for Verifier {
         let parsed = ParsedCertificate::try_from(certificate);
         if self.listed.contains(certificate) {
             // A self-signed certificate is usually marked as a CA, which path validation does not accept of a server.
-            let validity = decode(certificate)?.tbs_certificate.validity;
+            let validity = *decode(certificate)?.tbs_certificate().validity();
             if now.as_secs() < validity.not_before.to_unix_duration().as_secs() {
                 return Err(CertificateError::NotValidYet.into());
             }
@@ -215,7 +214,7 @@ impl ServerCertVerifier for Verifier {
             return crypto::verify_tls13_signature(message, certificate, signature, &self.algorithms);
         }
         // rustls does not parse X.509 version 1, which `openssl x509 -req` produces.
-        let key = decode(certificate)?.tbs_certificate.subject_public_key_info.to_der();
+        let key = decode(certificate)?.tbs_certificate().subject_public_key_info().to_der();
         let key = key.map_err(|_| CertificateError::BadEncoding)?;
         crypto::verify_tls13_signature_with_raw_key(message, &key.into(), signature, &self.algorithms)
     }
