@@ -222,7 +222,8 @@ impl Version {
         self.0 >= 13
     }
 
-    /// Case variants of the names that Rego reads are denied, and so are two spellings of one name where the policy computes names.
+    /// Case variants of the names that Rego reads are denied. Where a policy computes names, so are two spellings of one name and variants
+    /// of its string constants.
     /// A variant of a baseline's name is reported before a violation of the tool's schema.
     pub(crate) const fn denies_variants_of_all_names(self) -> bool {
         self.0 >= 13

@@ -1,5 +1,7 @@
 //! `inputs` of a tool: its arguments with their types and ranges, and whether a call's arguments fit.
 
+use std::sync::Arc;
+
 use super::allowed::Allowed;
 use super::encoder::Encoder;
 use super::error::{BundleErrorKind, Diagnostics};
@@ -171,6 +173,15 @@ impl Inputs {
             }
         }
         changed
+    }
+
+    /// See [`Tool::admits`](super::tool::Tool::admits).
+    pub(super) fn admits(&self, place: &[Option<Arc<str>>], of_type: &str) -> bool {
+        let [Some(argument), below @ ..] = place else { return true };
+        let shape = self.find(argument).and_then(|input| {
+            below.iter().try_fold(&input.shape, |shape, step| shape.items.as_deref().filter(|_| step.is_none()))
+        });
+        shape.is_none_or(|shape| shape.kind.name() == of_type)
     }
 
     /// What an argument, or each of its elements, has to be.

@@ -6,7 +6,8 @@
 //!
 //! Web frameworks also read `ids` as `ids[]` and `user_id` or `user[id]` as `user.id`. Only a policy for query parameters has such names.
 //!
-//! Where a policy computes names, it may use any name, so of two that differ only by case one may be a variant.
+//! Where a policy computes names, it may use any name, so of two that differ only by case one may be a variant. Its string constants count
+//! as names there.
 
 mod fold;
 mod search;
@@ -37,6 +38,9 @@ pub(super) type NodeIndex = usize;
 /// The node of the arguments object itself.
 pub(super) const ROOT: NodeIndex = 0;
 
+/// The longest string constant that counts as a name.
+const CONSTANT_BYTES_MAX: usize = 128;
+
 /// The names that a part of a policy uses.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Spellings {
@@ -60,15 +64,20 @@ struct Edge {
 enum Step {
     /// The same value is at this place too (`$ref`).
     Alias(NodeIndex),
-    AnyElement,
-    AnyMember,
-    /// The policy computes the names of members here. It leads nowhere, and is added only beside [`Step::AnyMember`].
-    Computed,
-    /// A second edge for a member whose name has a [`variable`]. It leads nowhere.
+    /// A string that the policy may use as a computed name. It leads nowhere, and exempts its spelling only from other constants.
+    Constant {
+        folded: Box<str>,
+        name: Box<str>,
+    },
+    /// A second edge for a member or constant whose name has a [`variable`]. It leads nowhere.
     Parameter {
         variable: Box<str>,
         name: Box<str>,
     },
+    AnyElement,
+    AnyMember,
+    /// The policy computes the names of members here. It leads nowhere, and is added only beside [`Step::AnyMember`].
+    Computed,
     /// A member, or the element whose index is `name`.
     Member {
         folded: Box<str>,
@@ -113,11 +122,28 @@ impl SpellingsBuilder {
 
     /// Adds a name, and returns the place of its value.
     pub(super) fn member(&mut self, from: NodeIndex, name: &str) -> NodeIndex {
+        let folded = self.parameter(from, name);
+        self.step(from, Step::Member { folded, name: name.into() })
+    }
+
+    /// Adds a string constant at a place where the policy computes names, unless it looks like a value: a sentence, an address, or a code
+    /// in capitals.
+    pub(super) fn constant(&mut self, at: NodeIndex, text: &str) {
+        let is_plain = |c: char| !c.is_ascii() || c.is_ascii_alphanumeric() || "_-.[]$".contains(c);
+        let has_small_letter = text.chars().any(|c| !c.is_ascii() || c.is_ascii_lowercase());
+        if text.len() <= CONSTANT_BYTES_MAX && has_small_letter && text.chars().all(is_plain) {
+            let folded = self.parameter(at, text);
+            self.step(at, Step::Constant { folded, name: text.into() });
+        }
+    }
+
+    /// Adds the variable of a name, if it has one. Returns the folded name.
+    fn parameter(&mut self, at: NodeIndex, name: &str) -> Box<str> {
         let folded = fold(name);
         if let Some(variable) = variable(&folded) {
-            self.step(from, Step::Parameter { variable: variable.into(), name: name.into() });
+            self.step(at, Step::Parameter { variable: variable.into(), name: name.into() });
         }
-        self.step(from, Step::Member { folded: folded.into(), name: name.into() })
+        folded.into()
     }
 
     /// The place of all members' values.

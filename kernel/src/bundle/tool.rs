@@ -224,6 +224,14 @@ impl Tool {
         }
     }
 
+    /// Whether the declaration allows a value of this JSON Schema type at a place in the arguments. `None` is any element.
+    pub(super) fn admits(&self, place: &[Option<Arc<str>>], of_type: &str) -> bool {
+        match &self.accepts {
+            Accepts::Inputs(inputs) => inputs.admits(place, of_type),
+            Accepts::Schema(schema) => schema.admits(place, of_type),
+        }
+    }
+
     /// What the declaration requires of an argument's value, in words.
     pub(super) fn bounds(&self, argument: &str) -> Vec<String> {
         match &self.accepts {

@@ -11,6 +11,7 @@ mod approval_naming;
 mod approval_people;
 mod approval_strength;
 mod approvals;
+mod argument_readings;
 mod attempts;
 mod baseline;
 mod behaviour;

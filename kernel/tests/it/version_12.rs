@@ -154,7 +154,7 @@ fn another_name_of_a_query_parameter_is_denied_from_version_13_on() {
 }
 
 /// A `rego` section that denies if the condition holds. `other` is another module of the package.
-fn with_rego(more: &str, other: &str, condition: &str) -> String {
+pub(super) fn with_rego(more: &str, other: &str, condition: &str) -> String {
     let module = format!("package assent\ndefault decision := true\ndecision := false if {{ {condition} }}\n");
     let other = format!("package assent\n{other}\n");
     format!("rego: {{modules: [{{file: a.rego, source: {other:?}}}, {{file: b.rego, source: {module:?}}}], {more}}}\n")

@@ -26,9 +26,9 @@ fn scalar(name: &str, value: &Argument) -> Result<String, String> {
 fn items<'a>(name: &str, value: &'a Argument) -> Result<&'a [Argument], String> {
     match value {
         // Leaving out an empty list would turn a filter that matches nothing into no filter.
-        Argument::List(items) if items.is_empty() => {
-            Err(format!("the argument {name} is an empty list, which cannot be sent: give it one or more items"))
-        }
+        Argument::List(items) if items.is_empty() => Err(format!(
+            "the argument {name} is an empty list, which cannot be sent: give it one or more items, or omit it"
+        )),
         Argument::List(items) => Ok(items),
         _ => Ok(std::slice::from_ref(value)),
     }

@@ -235,6 +235,10 @@ async fn no_other_spelling_of_a_parameter_passes_rego() {
         let rig = Rig::start(Options { policy, config, ..Options::default() }).await;
         for (tool, members, runs) in [
             ("http", r#""amount":500"#, false),
+            ("http", r#""amount":"500""#, false),
+            ("http", r#""amount":[5,500]"#, false),
+            ("http", r#""Amount":500"#, false),
+            ("http", r#""amount":["5"]"#, true),
             ("http", r#""amount":5,"amount.x":500"#, false),
             ("http", r#""amount[0]":5,"amount[1]":500"#, false),
             ("http", r#""_amount":"on""#, false),

@@ -7,6 +7,7 @@ use regorus::unstable::Expr;
 use super::mapping::InputMapping;
 use super::survey::{Definition, string};
 use crate::bundle::spelling::{NodeIndex, ROOT, Spellings, SpellingsBuilder};
+use crate::value::{Object, Value};
 
 /// The imports and references of one package. regorus shares imports among its modules.
 #[derive(Default)]
@@ -40,6 +41,14 @@ pub(super) struct ArgumentNames {
     members: BTreeSet<String>,
     /// The literal keys of `object.get`, by the span of the object, until that is added.
     keys: BTreeMap<(u32, u32), Vec<String>>,
+    /// The start of each reference whose keys the policy computes or iterates over, and the variable that gets them, if it is known.
+    pub(super) keyed: BTreeSet<(Vec<String>, Option<String>)>,
+    /// The variables whose case the policy changes. If they are keys, it handles every spelling itself.
+    pub(super) folded: BTreeSet<String>,
+    /// The rules whose value is a literal collection.
+    pub(super) tables: BTreeSet<Vec<String>>,
+    /// All string literals.
+    pub(super) strings: BTreeSet<String>,
 }
 
 fn span(expr: &Expr) -> (u32, u32) {
@@ -96,7 +105,7 @@ impl ArgumentNames {
                     open.extend(fields.iter().flat_map(|(_, key, value)| [&**key, &**value]));
                 }
                 Expr::Var { .. } | Expr::Number { .. } | Expr::Bool { .. } | Expr::Null { .. } => {}
-                _ if string(expr).is_some() => {}
+                _ if let Some(text) = string(expr) => drop(self.strings.insert(text)),
                 _ => drop(self.references.insert(vec!["input".to_owned()])),
             }
         }
@@ -111,9 +120,25 @@ impl ArgumentNames {
         }
     }
 
+    /// Whether it may compute the names of arguments.
+    fn computes_names(&self, is_mapped: bool) -> bool {
+        let is_folded =
+            |key: &Option<String>| key.as_ref().map_or(!self.folded.is_empty(), |it| self.folded.contains(it));
+        self.keyed.iter().filter(|(_, key)| !is_folded(key)).any(|(path, _)| match path.as_slice() {
+            [root, member, ..] if root == "input" => is_mapped || member == "args",
+            [root, ..] => root != "data" && !self.tables.contains(core::slice::from_ref(root)),
+            [] => true,
+        })
+    }
+
     /// The graph of these names. A variable, function or built-in may read anything inside a value that it gets, so all members that are
     /// read from variables and rules count at every depth of every such value.
-    pub(super) fn spellings(&self, rules: &[Definition], mapping: Option<&InputMapping>) -> Spellings {
+    pub(super) fn spellings(
+        &self,
+        rules: &[Definition],
+        mapping: Option<&InputMapping>,
+        data: Option<&Object>,
+    ) -> Spellings {
         let rules: BTreeSet<&[String]> = rules.iter().map(|rule| rule.path.as_slice()).collect();
         let (mut paths, mut members) = (BTreeSet::new(), self.members.clone());
         for path in self.packages.values().flat_map(Package::paths) {
@@ -136,6 +161,10 @@ impl ArgumentNames {
         for member in &members {
             builder.member(inside, member);
         }
+        if self.computes_names(mapping.is_some()) {
+            self.strings.iter().for_each(|text| builder.constant(inside, text));
+            data.into_iter().for_each(|data| add_strings(data, inside, &mut builder));
+        }
         let paths: Vec<&[String]> = paths.iter().map(Vec::as_slice).collect();
         let mut graph = Graph { builder, inside };
         match mapping {
@@ -143,6 +172,20 @@ impl ArgumentNames {
             None => graph.add(&[], &paths),
         }
         graph.builder.finish()
+    }
+}
+
+/// Adds the keys and strings of the policy's data as constants.
+fn add_strings(data: &Object, at: NodeIndex, builder: &mut SpellingsBuilder) {
+    let mut open: Vec<(&str, &Value)> = data.iter().collect();
+    while let Some((key, value)) = open.pop() {
+        builder.constant(at, key);
+        match value {
+            Value::String(text) => builder.constant(at, text),
+            Value::Array(items) => open.extend(items.iter().map(|item| ("", item))),
+            Value::Object(members) => open.extend(members.iter()),
+            _ => {}
+        }
     }
 }
 

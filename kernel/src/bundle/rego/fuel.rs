@@ -82,13 +82,18 @@ impl Fuel {
         usize::try_from(self.left).unwrap_or(usize::MAX)
     }
 
+    /// The units that are left.
+    pub(super) const fn left(&self) -> u64 {
+        self.left
+    }
+
     /// What the evaluation has taken so far: what was charged, and the instructions. Of these the machine itself does not tell, so
     /// that it is what lies behind the stops that were made; a loop counts as if all of its rounds ran.
     pub(super) const fn spent(&self) -> u64 {
         self.spent
     }
 
-    fn spend(&mut self, units: u64) -> Result<(), Exhausted> {
+    pub(super) fn spend(&mut self, units: u64) -> Result<(), Exhausted> {
         self.spent = self.spent.saturating_add(units);
         self.left = self.left.checked_sub(units).ok_or(Exhausted)?;
         Ok(())
@@ -136,7 +141,7 @@ impl Fuel {
         Ok(nodes)
     }
 
-    fn read(&mut self, value: &Rego) -> Result<(), Exhausted> {
+    pub(super) fn read(&mut self, value: &Rego) -> Result<(), Exhausted> {
         let nodes = size(value, self.nodes_left()).ok_or(Exhausted)?;
         self.spend(nodes / NODES_PER_UNIT)
     }

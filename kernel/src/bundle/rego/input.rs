@@ -116,8 +116,12 @@ fn value_nodes(value: &Value) -> u64 {
 /// One node stands for this many bytes of a text that is copied.
 const TOLD_BYTES_PER_NODE: u64 = 64;
 
-/// The document; `None` when a number in the arguments would lose digits.
-pub(super) fn document(input: &RegoInput<'_>, situation: &Situation<'_>, facts: Option<&Object>) -> Option<Rego> {
+/// The document with `args` as the arguments; `None` when a number would lose digits.
+pub(super) fn document(
+    (input, args): (&RegoInput<'_>, Rego),
+    situation: &Situation<'_>,
+    facts: Option<&Object>,
+) -> Option<Rego> {
     let RegoInput { tool, run, .. } = input;
     // Absent for all other callers, so that their document is the same in every kernel version.
     let identity = match situation.identity {
@@ -132,7 +136,7 @@ pub(super) fn document(input: &RegoInput<'_>, situation: &Situation<'_>, facts: 
         None => None,
     };
     let members = [
-        ("args", convert::object_to_rego(input.args)?),
+        ("args", args),
         ("chain", texts(input.chain)),
         ("context", object([("labels", texts(input.labels)), ("risk_milli", Rego::from(input.risk_milli))])),
         ("environment", Rego::from(input.environment)),

@@ -6,6 +6,7 @@
 mod argument_names;
 mod builtins;
 mod casing;
+mod coercion;
 mod conflicts;
 mod convert;
 mod corrections;
@@ -26,7 +27,9 @@ mod mapping;
 mod matching;
 mod members;
 mod meter;
+mod operands;
 mod re2;
+mod readings;
 mod run;
 mod scan;
 pub(super) mod section;
@@ -49,6 +52,7 @@ use error::Collected;
 use executable::{Executable, Programs, Sources};
 use limits::{BUDGET_MAX, CROSS_CHECK_BUDGETS, ENTRYPOINT_BYTES_MAX, MODULES_MAX, SOURCES_BYTES_MAX};
 use mapping::InputMapping;
+use operands::Operands;
 use scan::Features;
 use shape::ResultShape;
 use survey::Survey;
@@ -177,7 +181,8 @@ impl RegoPolicy {
 
     /// [`RegoPolicy::eval`], and how many units of `budget` it took. These may be somewhat more than the budget: a loop counts with all of its rounds.
     pub fn eval_counted(&self, input: &RegoInput<'_>, budget: u64) -> (RegoVote, u64) {
-        let (vote, spent, _) = self.eval_as(input, &NoFacts, (budget, budget.saturating_mul(CROSS_CHECK_BUDGETS)));
+        let budgets = (budget, budget.saturating_mul(CROSS_CHECK_BUDGETS));
+        let (vote, spent, _) = self.eval_as(input, &NoFacts, budgets, &mut Operands::default());
         (vote, spent)
     }
 
@@ -187,10 +192,11 @@ impl RegoPolicy {
         input: &RegoInput<'_>,
         facts: &impl Facts,
         (budget, check_budget): (u64, u64),
+        operands: &mut Operands,
     ) -> (RegoVote, u64, u64) {
-        let (end, fuel) = self.evaluate(&self.programs.primary, input, facts, budget);
+        let (end, fuel) = self.evaluate(&self.programs.primary, input, facts, budget, operands);
         let (vote, spent) = (self.vote(&end, facts), fuel.spent());
-        match self.cross_check((&vote, &fuel), input, facts, check_budget) {
+        match self.cross_check((&vote, &fuel), input, facts, check_budget, operands) {
             Some((end, checked)) => (vote::stricter(vote, self.vote(&end, facts)), spent, checked),
             None => (vote, spent, 0),
         }
@@ -203,12 +209,13 @@ impl RegoPolicy {
         input: &RegoInput<'_>,
         facts: &impl Facts,
         budget: u64,
+        operands: &mut Operands,
     ) -> Option<(run::End, u64)> {
         let can_differ = vote::permits(vote) && (self.programs.is_always_checked || fuel.needs_cross_check);
         let compiled = self.programs.cross_check.as_ref().filter(|_| can_differ && facts.has_strict_rego())?;
         Some(match compiled {
             Ok(executable) => {
-                let (end, fuel) = self.evaluate(executable, input, facts, budget);
+                let (end, fuel) = self.evaluate(executable, input, facts, budget, operands);
                 (end, fuel.spent())
             }
             Err(error) => (run::End::Failed(error.to_string()), 0),
@@ -226,12 +233,12 @@ impl RegoPolicy {
 
     /// What the policy returns for a call and, if that is not a decision, why not.
     fn explain(&self, input: &RegoInput<'_>, facts: &impl Facts, budget: u64) -> Vec<String> {
-        let (end, fuel) = self.evaluate(&self.programs.primary, input, facts, budget);
+        let operands = &mut Operands::default();
+        let (end, fuel) = self.evaluate(&self.programs.primary, input, facts, budget, operands);
         let (vote, mut lines) = (self.vote(&end, facts), self.describe(&end, facts, budget));
         let budget = budget.saturating_mul(CROSS_CHECK_BUDGETS);
-        if let Some((end, _)) =
-            self.cross_check((&vote, &fuel), input, facts, budget).filter(|(end, _)| self.vote(end, facts) != vote)
-        {
+        let checked = self.cross_check((&vote, &fuel), input, facts, budget, operands);
+        if let Some((end, _)) = checked.filter(|(end, _)| self.vote(end, facts) != vote) {
             lines.push(
                 "rego: the cross-check with OPA's semantics differs, and the stricter result applies:".to_owned(),
             );
@@ -263,6 +270,7 @@ impl RegoPolicy {
         input: &RegoInput<'_>,
         facts: &impl Facts,
         budget: u64,
+        operands: &mut Operands,
     ) -> (run::End, fuel::Fuel) {
         let situation = &facts.situation();
         let told = input::nodes(input, situation, facts.tables());
@@ -271,7 +279,9 @@ impl RegoPolicy {
         if fuel.told(told).is_err() {
             return (run::End::Exhausted, fuel::Fuel::new(0, 0, false));
         }
-        let Some(mut document) = input::document(input, situation, facts.tables()) else {
+        operands.args = operands.args.take().or_else(|| convert::object_to_rego(input.args));
+        let document = operands.args.clone().and_then(|args| input::document((input, args), situation, facts.tables()));
+        let Some(mut document) = document else {
             let cause = "a number in the arguments cannot be represented exactly".to_owned();
             return (run::End::Failed(cause), fuel);
         };
@@ -281,7 +291,7 @@ impl RegoPolicy {
                 return (run::End::Exhausted, fuel);
             }
         }
-        (run::run(self, executable, document, facts.has_strict_rego(), &mut fuel), fuel)
+        (run::run((self, executable, facts.has_strict_rego()), document, &mut fuel, operands), fuel)
     }
 }
 

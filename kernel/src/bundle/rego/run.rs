@@ -9,6 +9,7 @@ use super::conflicts::{Produced, repeats_key};
 use super::executable::Executable;
 use super::fuel::{Exhausted, Fuel};
 use super::limits::CALL_DEPTH_MAX;
+use super::operands::{Operands, Type};
 
 /// How an evaluation ended.
 #[derive(Debug)]
@@ -25,7 +26,12 @@ pub(super) enum End {
 ///
 /// The machine runs in its suspendable mode, in which rules do not recurse on this thread's stack, and stops before each
 /// instruction that looks into values. `is_strict` is [`Facts::has_strict_rego`](crate::bundle::Facts).
-pub(super) fn run(policy: &RegoPolicy, executable: &Executable, input: Rego, is_strict: bool, fuel: &mut Fuel) -> End {
+pub(super) fn run(
+    (policy, executable, is_strict): (&RegoPolicy, &Executable, bool),
+    input: Rego,
+    fuel: &mut Fuel,
+    operands: &mut Operands,
+) -> End {
     let mut vm = RegoVM::new();
     vm.load_program(executable.program.clone());
     if let Err(error) = vm.set_data(policy.data.clone()) {
@@ -48,14 +54,20 @@ pub(super) fn run(policy: &RegoPolicy, executable: &Executable, input: Rego, is_
                     return End::Exhausted;
                 }
                 fuel.stopped(&executable.stops, *pc);
+                if is_strict {
+                    operands.advance(&executable.program, (*pc, vm.get_call_stack().len()), vm.get_registers());
+                }
                 let answer = if executable.stops.is_match(*pc) {
+                    operands.needs(argument, Type::String);
                     policy.programs.patterns.matches(identifier, argument, is_strict, fuel)
                 } else if executable.stops.is_glob(*pc) {
+                    let text = argument.as_array().ok().and_then(|arguments| arguments.last());
+                    text.into_iter().for_each(|text| operands.needs(text, Type::String));
                     super::glob::matches(argument, fuel)
                 } else if let Some(pattern) = executable.stops.pattern(*pc) {
                     Ok(Ok(if pattern.fits(identifier) { argument.clone() } else { Rego::Undefined }))
                 } else {
-                    match prepare(&vm, (policy, executable, is_strict), *pc, fuel, &mut produced) {
+                    match prepare(&vm, (policy, executable, is_strict), *pc, fuel, (&mut produced, operands)) {
                         Ok(()) => Ok(Ok(argument.clone())),
                         Err(end) => return end,
                     }
@@ -86,11 +98,14 @@ fn prepare(
     (policy, executable, is_strict): (&RegoPolicy, &Executable, bool),
     pc: usize,
     fuel: &mut Fuel,
-    produced: &mut Produced,
+    (produced, operands): (&mut Produced, &mut Operands),
 ) -> Result<(), End> {
     let (program, rule) = (&*executable.program, executable.stops.producer(pc));
     let next = pc.checked_add(1).and_then(|next| program.instructions.get(next)).ok_or(End::Exhausted)?;
     fuel.pay(program, &executable.stops, next, vm.get_registers()).map_err(|Exhausted| End::Exhausted)?;
+    if is_strict {
+        operands.record(program, next, vm.get_registers());
+    }
     if produced.conflicts(program, (next, rule), vm.get_registers(), fuel).map_err(|Exhausted| End::Exhausted)? {
         let name = rule.and_then(|rule| program.rule_infos.get(usize::from(rule))).map_or("", |rule| &rule.name);
         return Err(End::Failed(format!(

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::mapping::InputMapping;
+use super::readings::Evaluation;
 use super::shape::{self, ResultShape};
 use super::{ENTRYPOINT, RegoDecision, RegoError, RegoInput, RegoPolicy, RegoRun, RegoTool, RegoVote, depth, limits};
 use crate::bundle::call::{Call, Seen};
@@ -77,7 +78,7 @@ pub(in crate::bundle) fn read(
                 d.needs_version(13);
             }
             let reads_declaration = survey.reads_declaration(mapping.as_deref());
-            let spellings = Arc::new(survey.arguments.spellings(&survey.rules, mapping.as_deref()));
+            let spellings = Arc::new(survey.arguments.spellings(&survey.rules, mapping.as_deref(), data.as_ref()));
             let policy = RegoPolicy { kinds: kinds.into(), mapping, reads_declaration, spellings, ..policy };
             super::lint::lint(&policy, &survey, tools, at, d);
             files.warnings.iter().for_each(|warning| d.lint(at, LintKind::RegoDifference, warning.clone()));
@@ -147,10 +148,15 @@ impl CompiledBundle {
         if work.rego() == 0 {
             return RegoVote::BudgetExhausted;
         }
-        let budgets = (work.rego(), work.cross_check.get());
-        let (vote, spent, cross_checked) = with_input(call, facts, |input| policy.eval_as(input, facts, budgets));
-        work.spend_rego(spent, cross_checked);
-        vote
+        self.evaluate_rego(policy, call, facts, work).vote
+    }
+
+    fn evaluate_rego(&self, policy: &RegoPolicy, call: &Call<'_>, facts: &impl Facts, work: &Work) -> Evaluation {
+        // Only this bundle's own declaration counts, so that a tenant cannot hide an argument from the baseline.
+        let (declared, budgets) = (self.tool(call.tool.name()), (work.rego(), work.cross_check.get()));
+        let evaluation = with_input(call, facts, |input| policy.eval_readings((input, declared), facts, budgets));
+        work.spend_rego(evaluation.spent, evaluation.checked);
+        evaluation
     }
 
     /// An estimate of the memory that its compiled Rego takes, without patterns.
@@ -175,7 +181,12 @@ impl CompiledBundle {
     pub(in crate::bundle) fn explain_rego(&self, call: &Call<'_>, facts: &impl Facts) -> Vec<String> {
         let Some(policy) = &self.rego else { return Vec::new() };
         let mut lines = with_input(call, facts, |input| policy.explain(input, facts, limits::BUDGET_DEFAULT));
-        if let RegoVote::Vote(decision) = self.rego_vote(call, facts, &Work::default()) {
+        let Evaluation { vote, converted, .. } = self.evaluate_rego(policy, call, facts, &Work::default());
+        lines.extend(converted.iter().map(|(path, value)| {
+            let (path, value) = (path.escape_debug(), super::vote::shown(value));
+            format!("rego: a server may read `{path}` as {value}, for which the result is stricter; if it does not, declare the argument's type")
+        }));
+        if let RegoVote::Vote(decision) = vote {
             for obligation in &decision.obligations {
                 let fault = match params(&obligation.params) {
                     _ if !is_known(&obligation.kind, &policy.kinds) => {

@@ -92,6 +92,9 @@ impl Survey {
             if bodies.is_empty() {
                 names.strings.extend(value.and_then(string).map(|text| (own.join("."), text)));
                 constants.extend(value);
+                if matches!(value, Some(Expr::Array { .. } | Expr::Set { .. } | Expr::Object { .. })) {
+                    self.arguments.tables.insert(own.clone());
+                }
             } else {
                 code.extend(value);
             }
@@ -146,6 +149,11 @@ impl Survey {
             Expr::Var { .. } | Expr::RefDot { .. } | Expr::RefBrack { .. } => {
                 let mut root = expr;
                 while let Expr::RefDot { refr, .. } | Expr::RefBrack { refr, .. } = root {
+                    if let Expr::RefBrack { index, .. } = root
+                        && is_computed(index)
+                    {
+                        self.arguments.keyed.insert((start(refr), Some(variable(index))));
+                    }
                     root = refr;
                 }
                 self.refer(static_path(expr, open), root.span(), names);
@@ -174,18 +182,30 @@ impl Survey {
             | Expr::ArithExpr { lhs, rhs, .. }
             | Expr::AssignExpr { lhs, rhs, .. } => open.extend([&**lhs, &**rhs]),
             Expr::Membership { span, key, value, collection, .. } => {
-                if key.is_some() {
+                if let Some(key) = key {
                     self.guards.keyed_membership(span, value);
+                    self.arguments.keyed.insert((start(collection), Some(variable(key))));
                 }
                 open.extend(key.as_deref().into_iter().chain([&**value, &**collection]));
             }
-            _ => {}
+            _ => self.arguments.strings.extend(string(expr)),
         }
     }
 
     fn call(&mut self, function: &Expr, params: &[&Expr], names: &Names) {
         let path = |expr: &Expr| static_path(expr, &mut Vec::new());
         let name = path(function).join(".");
+        match (name.as_str(), params) {
+            ("object.get", [_, key, ..]) if string(key).is_some() => {}
+            ("object.filter" | "object.get" | "object.remove", [object, key, ..]) => {
+                self.arguments.keyed.insert((start(object), Some(variable(key))));
+            }
+            ("object.keys", [object, ..]) => drop(self.arguments.keyed.insert((start(object), None))),
+            ("lower" | "upper", [Expr::Var { span, .. }, ..]) => {
+                self.arguments.folded.insert(span.text().to_owned());
+            }
+            _ => {}
+        }
         let [first, second, ..] = params else { return };
         if name == "object.get" {
             self.arguments.add_lookup(first, second);
@@ -215,6 +235,29 @@ pub(super) fn string(expr: &Expr) -> Option<String> {
             Some(text.as_ref().to_owned())
         }
         _ => None,
+    }
+}
+
+/// Whether an index may be a name that the source does not show there.
+fn is_computed(index: &Expr) -> bool {
+    string(index).is_none() && !matches!(index, Expr::Number { .. }) && index.span().text() != "_"
+}
+
+/// The name of a variable; empty for any other expression.
+fn variable(expr: &Expr) -> String {
+    if let Expr::Var { span, .. } = expr { span.text().to_owned() } else { String::new() }
+}
+
+/// The variable of a reference and its first member; empty if it has no variable.
+fn start(mut expr: &Expr) -> Vec<String> {
+    let mut member = None;
+    loop {
+        (member, expr) = match expr {
+            Expr::RefDot { refr, field, .. } => (Some(field.0.text().to_owned()), &**refr),
+            Expr::RefBrack { refr, index, .. } => (string(index), &**refr),
+            Expr::Var { span, .. } => return [span.text().to_owned()].into_iter().chain(member).collect(),
+            _ => return Vec::new(),
+        };
     }
 }
 
@@ -255,10 +298,12 @@ fn push_query<'a>(query: &'a Query, open: &mut Vec<&'a Expr>, arguments: &mut Ar
             Literal::SomeVars { .. } => {}
             Literal::SomeIn { key, value, collection, .. } => {
                 key.iter().chain([value]).for_each(|pattern| arguments.add_pattern(pattern));
+                arguments.keyed.extend(key.as_ref().map(|key| (start(collection), Some(variable(key)))));
                 open.push(collection);
             }
             Literal::Expr { expr, .. } | Literal::NotExpr { expr, .. } => open.push(expr),
-            Literal::Every { domain, query, .. } => {
+            Literal::Every { key, domain, query, .. } => {
+                arguments.keyed.extend(key.as_ref().map(|key| (start(domain), Some(key.text().to_owned()))));
                 open.push(domain);
                 push_query(query, open, arguments);
             }

@@ -6,6 +6,7 @@ mod nulls;
 mod place;
 mod read;
 mod spellings;
+mod types;
 mod way;
 
 use std::collections::{BTreeMap, BTreeSet};

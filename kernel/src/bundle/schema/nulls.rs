@@ -5,7 +5,7 @@ use super::{Schema, Subschema};
 use crate::value::{Object, Value};
 
 /// Most subschemas that are followed from one subschema, and most alternatives that are looked at. Beyond them a `null` stays invalid.
-const FOLLOWED_MAX: usize = 8;
+pub(super) const FOLLOWED_MAX: usize = 8;
 
 impl Schema {
     /// The arguments without such nulls; `None` when they have none.
@@ -92,7 +92,7 @@ pub(super) fn element<'a>(binding: &[&'a Subschema], at: usize) -> Option<&'a Su
 }
 
 /// The subschema of every member that is not declared.
-fn others<'a>(binding: &[&'a Subschema]) -> Option<&'a Subschema> {
+pub(super) fn others<'a>(binding: &[&'a Subschema]) -> Option<&'a Subschema> {
     binding.iter().find_map(|schema| schema.more.as_ref().filter(|more| more.patterned.is_empty())?.others.as_ref())
 }
 
@@ -101,7 +101,7 @@ fn only_form<'a>(forms: &'a [Subschema], of_type: &str) -> Option<&'a Subschema>
     admitting.next().filter(|_| forms.len() <= FOLLOWED_MAX && admitting.next().is_none())
 }
 
-fn admits(schema: &Subschema, of_type: &str) -> bool {
+pub(super) fn admits(schema: &Subschema, of_type: &str) -> bool {
     schema.types.is_empty() || schema.types.contains(&of_type)
 }
 

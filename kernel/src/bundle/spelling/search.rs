@@ -34,6 +34,10 @@ impl SpellingError {
         Some(format!("rename or remove `{path}`: {cause} `{expected}`"))
     }
 
+    fn variant(path: &str, expected: &str, is_case: bool) -> SpellingError {
+        SpellingError::Variant { path: path.to_owned(), expected: expected.to_owned(), is_case }
+    }
+
     fn below(self, step: &str) -> SpellingError {
         match self {
             SpellingError::Variant { path, expected, is_case } => {
@@ -58,7 +62,7 @@ pub(super) struct Search<'a> {
     is_of_lease: bool,
     /// Whether other names of query parameters are searched for too.
     has_parameters: bool,
-    /// Whether two spellings of one name are an error where the policy computes names.
+    /// Whether two spellings of one name, and variants of constants, are errors where the policy computes names.
     denies_pairs: bool,
 }
 
@@ -99,31 +103,29 @@ impl<'a> Search<'a> {
                 && self.first_used(alike().filter(|(_, spelling, _)| *spelling == name))?.is_none()
                 && let Some(expected) = self.first_used(alike())?
             {
-                return Err(SpellingError::Variant {
-                    path: name.to_owned(),
-                    expected: expected.to_owned(),
-                    is_case: true,
-                });
+                return Err(SpellingError::variant(name, expected, true));
             }
             if let Some(other) = seen.as_mut().and_then(|seen| seen.insert(folded.clone(), name))
                 && self.first_used(alike())?.is_none()
                 && self.first_used(cursors.iter().filter_map(|at| Some((at.0, "", self.computed(*at)?))))?.is_some()
             {
-                return Err(SpellingError::Variant {
-                    path: name.to_owned(),
-                    expected: other.to_owned(),
-                    is_case: true,
-                });
+                return Err(SpellingError::variant(name, other, true));
             }
-            if self.has_parameters
-                && let Some(expected) = self.replaced_parameter(cursors, &folded, members)?
-                && self.first_used(alike())?.is_none()
+            let constants = || cursors.iter().flat_map(|cursor| self.constants(*cursor, &folded));
+            self.pay_lookups(if self.denies_pairs { constants().count() } else { 0 }, name)?;
+            if self.denies_pairs
+                && let Some(expected) = self.first_used(constants().filter(|(_, spelling, _)| *spelling != name))?
+                && self.first_used(alike().chain(constants()).filter(|(_, spelling, _)| *spelling == name))?.is_none()
             {
-                return Err(SpellingError::Variant {
-                    path: name.to_owned(),
-                    expected: expected.to_owned(),
-                    is_case: false,
-                });
+                return Err(SpellingError::variant(name, expected, true));
+            }
+            if self.has_parameters {
+                if let Some(expected) = self.replaced_parameter(cursors, &folded, members)?
+                    && self.first_used(alike().chain(constants()))?.is_none()
+                {
+                    return Err(SpellingError::variant(name, expected, false));
+                }
+                self.check_nested_parameters(cursors, (name, &folded), value)?;
             }
             self.descend(cursors, (name, &folded), &Step::AnyMember, value)?;
         }
@@ -139,23 +141,81 @@ impl<'a> Search<'a> {
         members: &Object,
     ) -> Result<Option<&'a str>, SpellingError> {
         let wanted = variable(folded).unwrap_or_else(|| folded.to_owned());
-        let first = Step::Parameter { variable: wanted.as_str().into(), name: "".into() };
         let mut found = Vec::new();
-        for &(graph, place) in cursors {
-            let edges = self.edges((graph, place));
-            found.extend(edges.iter().skip(edges.partition_point(|edge| edge.step < first)).map_while(|edge| {
-                match &edge.step {
-                    Step::Parameter { variable, name } if **variable == *wanted => Some((graph, &**name, edge)),
-                    _ => None,
-                }
-            }));
+        for cursor in cursors {
+            found.extend(self.parameters(*cursor, &wanted, |variable| variable == wanted)?);
         }
-        self.pay(found.iter().map(|(_, name, _)| 1 + name.len() / BYTES_PER_UNIT).sum())?;
         let is_given = |name: &str| members.get(name).is_some_and(|value| *value != Value::Null);
         match self.first_used(found.iter().copied().filter(|(_, name, _)| is_given(name)))? {
             Some(_) => Ok(None),
             None => self.first_used(found.into_iter()),
         }
+    }
+
+    /// The parameters at a place whose variables are wanted, from the variable `start` on.
+    fn parameters(
+        &self,
+        cursor: Cursor,
+        start: &str,
+        is_wanted: impl Fn(&str) -> bool,
+    ) -> Result<Vec<(usize, &'a str, &'a Edge)>, SpellingError> {
+        let (edges, first) = (self.edges(cursor), Step::Parameter { variable: start.into(), name: "".into() });
+        let found = edges.iter().skip(edges.partition_point(|edge| edge.step < first));
+        let found: Vec<_> = found
+            .map_while(|edge| match &edge.step {
+                Step::Parameter { variable, name } if is_wanted(variable) => Some((cursor.0, &**name, edge)),
+                _ => None,
+            })
+            .collect();
+        self.pay(found.iter().map(|(_, name, _)| 1 + name.len() / BYTES_PER_UNIT).sum())?;
+        Ok(found)
+    }
+
+    /// Denies an object `filter` with the member `owner` if a policy uses the parameter `filter[owner]`, but not that member.
+    fn check_nested_parameters(
+        &self,
+        cursors: &[Cursor],
+        (name, folded): (&str, &str),
+        value: &Value,
+    ) -> Result<(), SpellingError> {
+        if !is_container(value) {
+            return Ok(());
+        }
+        let start = variable(folded).unwrap_or_else(|| folded.to_owned()) + "_";
+        for &cursor in cursors {
+            for found @ (_, parameter, _) in self.parameters(cursor, &start, |it| it.starts_with(&start))? {
+                let steps: Vec<_> = parameter.split('[').map(|step| step.trim_end_matches(']')).collect();
+                let Some((_, below)) = steps.split_first().filter(|(first, _)| fold(first) == folded) else { continue };
+                let mut names = steps.iter().filter(|step| !is_index(step));
+                let member = names.try_fold(cursor, |at, step| {
+                    let (graph, _, edge) = self.alike(at, &fold(step)).find(|(_, name, _)| name == step)?;
+                    let element = self.edge((graph, edge.to), &Step::AnyElement);
+                    Some((graph, element.unwrap_or(edge).to))
+                });
+                if member.is_none() && self.first_used([found].into_iter())?.is_some() && self.has(value, below)? {
+                    return Err(SpellingError::variant(name, parameter, false));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a value has something at these steps, in any letter case and at any index.
+    fn has(&self, value: &Value, steps: &[&str]) -> Result<bool, SpellingError> {
+        let Some((step, below)) = steps.split_first().filter(|(step, _)| is_container(value) || !is_index(step)) else {
+            return Ok(*value != Value::Null);
+        };
+        let inner: Vec<&Value> = match value {
+            Value::Array(items) if is_index(step) => items.iter().collect(),
+            Value::Object(members) => {
+                self.pay(members.iter().map(|(name, _)| 1 + name.len() / BYTES_PER_UNIT).sum())?;
+                let is_wanted = |name| fold(name) == fold(step) || (is_index(name) && is_index(step));
+                members.iter().filter(|(name, _)| is_wanted(name)).map(|(_, value)| value).collect()
+            }
+            _ => Vec::new(),
+        };
+        self.pay(inner.len())?;
+        inner.into_iter().try_fold(false, |has, value| Ok(has || self.has(value, below)?))
     }
 
     /// Searches the value of a member or element. `any` is the step that leads to all its siblings too.
@@ -208,7 +268,11 @@ impl<'a> Search<'a> {
             at += 1;
         }
         self.pay_lookups(lookups, "")?;
-        cursors.retain(|cursor| self.edges(*cursor).last().is_some_and(|edge| !matches!(edge.step, Step::Alias(_))));
+        cursors.retain(|cursor| match self.edges(*cursor).last().map(|edge| &edge.step) {
+            None | Some(Step::Alias(_)) => false,
+            Some(Step::Constant { .. } | Step::Parameter { .. }) => self.denies_pairs,
+            Some(_) => true,
+        });
         if self.is_repeated && cursors.iter().all(|(graph, _)| *graph != 0) {
             cursors.clear();
         }
@@ -239,6 +303,19 @@ impl<'a> Search<'a> {
         })
     }
 
+    /// The same for constants.
+    fn constants(&self, cursor: Cursor, wanted: &str) -> impl Iterator<Item = (usize, &'a str, &'a Edge)> {
+        let edges = self.edges(cursor);
+        let first = edges.partition_point(|edge| match &edge.step {
+            Step::Constant { folded, .. } => **folded < *wanted,
+            other => matches!(other, Step::Alias(_)),
+        });
+        edges.iter().skip(first).map_while(move |edge| match &edge.step {
+            Step::Constant { folded, name } if **folded == *wanted => Some((cursor.0, &**name, edge)),
+            _ => None,
+        })
+    }
+
     /// The first of these spellings that the policy uses for the tool.
     fn first_used(
         &self,
@@ -263,6 +340,11 @@ impl<'a> Search<'a> {
     fn pay(&self, units: usize) -> Result<(), SpellingError> {
         if units == 0 || self.work.spend_pattern(units) { Ok(()) } else { Err(SpellingError::Budget) }
     }
+}
+
+/// Whether a step of a parameter is empty or a number.
+fn is_index(step: &str) -> bool {
+    step.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 const fn is_container(value: &Value) -> bool {

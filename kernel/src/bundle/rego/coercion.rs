@@ -1,0 +1,58 @@
+//! The values that servers may read in place of an argument: a query has no types, and many JSON validators convert them.
+
+use regorus::Value as Rego;
+
+use super::operands::Type;
+use super::{convert, lenient};
+use crate::value;
+
+/// The longest string that is read as a number.
+const NUMBER_BYTES_MAX: usize = 128;
+const TRUE: [&str; 6] = ["true", "1", "yes", "on", "y", "t"];
+const FALSE: [&str; 6] = ["false", "0", "no", "off", "n", "f"];
+
+/// The values of another type that a server may read for this one.
+pub(super) fn coerced(value: &Rego, to: Type) -> Vec<Rego> {
+    match (value, to) {
+        (Rego::Array(items), _) => items.iter().filter_map(|item| scalar(item, to)).collect(),
+        (Rego::String(text), Type::Array | Type::Object) => {
+            let is_json = text.trim_start().starts_with(if to == Type::Array { '[' } else { '{' });
+            let parsed = is_json.then(|| convert::to_rego(&value::parse(text.as_bytes()).ok()?)).flatten();
+            parsed.or_else(|| (to == Type::Array).then(|| Rego::from(vec![value.clone()]))).into_iter().collect()
+        }
+        (Rego::Number(_) | Rego::Bool(_), Type::Array) => vec![Rego::from(vec![value.clone()])],
+        _ => scalar(value, to).into_iter().collect(),
+    }
+}
+
+/// The list that a string is to a server that expects a delimiter.
+pub(super) fn split(value: &Rego) -> Option<Rego> {
+    const DELIMITERS: [char; 3] = [',', '|', ' '];
+    let text = value.as_string().ok().filter(|text| text.contains(DELIMITERS))?;
+    Some(Rego::from(text.split(DELIMITERS).filter(|item| !item.is_empty()).map(Rego::from).collect::<Vec<_>>()))
+}
+
+fn scalar(value: &Rego, to: Type) -> Option<Rego> {
+    let text = match value {
+        Rego::String(_) | Rego::Number(_) | Rego::Bool(_) if Type::of(value) == Some(to) => return Some(value.clone()),
+        Rego::String(text) => text.clone(),
+        Rego::Bool(is_true) if to == Type::Number => return Some(Rego::from(u64::from(*is_true))),
+        Rego::Number(_) | Rego::Bool(_) => value.to_string().into(),
+        _ => return None,
+    };
+    let is_among = |words: [&str; 6]| words.iter().any(|word| word.eq_ignore_ascii_case(text.trim()));
+    match to {
+        Type::String => Some(Rego::String(text)),
+        _ if text.len() > NUMBER_BYTES_MAX => None,
+        Type::Number => lenient::number(&text.trim().replace('_', "")),
+        Type::Boolean => (is_among(TRUE) || is_among(FALSE)).then(|| Rego::Bool(is_among(TRUE))),
+        Type::Array | Type::Object => None,
+    }
+}
+
+/// Whether a value is true to Rego, but spells `false`. Other words do not count, because a bare reference also tests for presence.
+pub(super) fn spells_false(value: &Rego) -> bool {
+    let is_word = |value: &Rego| value.as_string().is_ok_and(|text| text.eq_ignore_ascii_case("false"));
+    let is_false = |item: &Rego| is_word(item) || *item == Rego::Bool(false);
+    is_word(value) || value.as_array().is_ok_and(|items| !items.is_empty() && items.iter().all(is_false))
+}
