@@ -202,6 +202,14 @@ impl SpellingsBuilder {
 }
 
 impl Spellings {
+    /// The members and constants at all places.
+    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+        self.places.iter().flatten().filter_map(|edge| match &edge.step {
+            Step::Member { name, .. } | Step::Constant { name, .. } => Some(&**name),
+            _ => None,
+        })
+    }
+
     /// The names that rules, contract rules, capabilities and budgets use. Shadow rules are never enforced, so their names do not count.
     pub(super) fn of_policy(
         rules: &[Rule],

@@ -73,12 +73,10 @@ fn a_list_does_not_hide_a_value() {
         let evasive = [r#"["closed"]"#, r#"["open","closed"]"#, r#"["open","closed","open"]"#];
         check_values(r#"is_closed("closed") := true"#, condition, &evasive, &[r#""open""#, r#"["open","new"]"#]);
     }
-    for condition in [
-        r#"is_string(x); endswith(x, "sed"); sprintf("%v", [x])"#,
-        r#"sprintf("%v!", [x]) == "closed!""#,
-        r#"count([k | some k, _ in input.args]) > 0; endswith(x, "sed")"#,
-    ] {
-        check_values("", condition, &[r#"["closed"]"#, r#"["open","closed"]"#], &["5", r#"["open"]"#]);
+    // A loop over the arguments hides neither what follows it nor a rule that it calls.
+    for condition in [r#"count([k | some k, _ in input.args]) > 0; endswith(x, "sed")"#, "some _ in input.args; closed"]
+    {
+        check_values(r#"closed if input.args.x == "closed""#, condition, &[r#"["closed"]"#], &["5", r#"["open"]"#]);
     }
 }
 
@@ -105,8 +103,6 @@ fn a_string_does_not_hide_a_number_or_boolean() {
     check_values("", r#"startswith(x, "99")"#, &["9912"], &["12"]);
     check_values("", "x == 0", &["false"], &["true"]);
     check_values("", "x < 0", &[r#""-5""#, "[-5]"], &[r#""5""#]);
-    check_values("", "is_number(x); x > 100", &[r#""500""#, "[500]"], &[r#""5""#, r#""many""#]);
-    check_values("", "not x", &[r#""false""#, "[false]"], &["true", "0", r#""NO""#]);
 }
 
 #[test]
@@ -117,11 +113,7 @@ fn each_argument_of_a_rule_is_converted() {
     let policy = with_rego("", "", r#"input.args.q.status == "closed"; input.args.admin == true; 7 in input.args.ids"#);
     let call = |ids: &str| format!(r#"{{"q":{{"status":["closed"]}},"admin":"true","ids":{ids}}}"#);
     check(&policy, &[&call(r#""7""#)], &[&call(r#""8""#)]);
-    let policy = with_rego(
-        "",
-        "",
-        r#"is_string(input.args.s); input.args.a == true; input.args.b == true; input.args.s == "x""#,
-    );
+    let policy = with_rego("", "", r#"input.args.a == true; input.args.b == true; input.args.s == "x""#);
     check(&policy, &[r#"{"s":["x"],"a":"true","b":"true"}"#], &[r#"{"s":["y"],"a":"true","b":"true"}"#]);
 }
 
@@ -136,7 +128,10 @@ fn a_policy_that_handles_or_rejects_other_types_allows_ordinary_calls() {
         ("", r#"is_number(x); sprintf("%v", [x])"#, vec![r#""42""#]),
         ("", r#"x != ""; count(x) > 3"#, vec![r#"["ada@example.com"]"#]),
         ("", r#"sprintf("to %v", [x]); count(x) > 3"#, vec![r#"["ada@example.com"]"#]),
-        ("", "not x", vec!["[7,false]"]),
+        ("", "not x", vec![r#""false""#, "[7,false]"]),
+        ("", "true in input.args", vec!["1"]),
+        ("", "some k in object.keys(input.args); is_number(input.args[k]); input.args[k] > 9", vec![r#""94107""#]),
+        ("", "some value in x; is_number(value); value > 9", vec![r#"["Ada","94107",5]"#]),
         (scan, r#"not found; sprintf("%d", [x]) == "9""#, vec!["5"]),
         (scan, "not found; x > 100", vec!["5"]),
         (scan, "not found; count(x) > 3", vec![r#"["ada@example.com"]"#]),
@@ -150,6 +145,8 @@ fn a_policy_that_handles_or_rejects_other_types_allows_ordinary_calls() {
     ] {
         check_values(other, condition, &[], &ordinary);
     }
+    let policy = with_rego("", "", r#"some value in object.remove(input.args, ["force"]); value == true"#);
+    check(&policy, &[], &[r#"{"limit":1,"text":"yes"}"#]);
 }
 
 #[test]
@@ -187,8 +184,6 @@ fn too_many_readings_exhaust_the_budget() {
     activate_version(&mut world, 13);
     let paths = (0..2_000).map(|n| format!(r#""/{n}""#)).collect::<Vec<_>>().join(",");
     denied(&ask(&mut world, "get", &format!(r#"{{"x":[{paths},"/admin"]}}"#)), &[PolicyBudget]);
-    let (key, words) = ("k".repeat(200_000), [r#""false""#; 4_000].join(","));
-    denied(&ask(&mut world, "get", &format!(r#"{{"{key}":["x",{words}]}}"#)), &[PolicyBudget]);
 }
 
 fn with_rule(condition: &str) -> String {

@@ -18,7 +18,10 @@ pub(super) fn coerced(value: &Rego, to: Type) -> Vec<Rego> {
         (Rego::String(text), Type::Array | Type::Object) => {
             let is_json = text.trim_start().starts_with(if to == Type::Array { '[' } else { '{' });
             let parsed = is_json.then(|| convert::to_rego(&value::parse(text.as_bytes()).ok()?)).flatten();
-            parsed.or_else(|| (to == Type::Array).then(|| Rego::from(vec![value.clone()]))).into_iter().collect()
+            match (parsed, to) {
+                (None, Type::Array) => [Rego::from(vec![value.clone()])].into_iter().chain(split(value)).collect(),
+                (parsed, _) => parsed.into_iter().collect(),
+            }
         }
         (Rego::Number(_) | Rego::Bool(_), Type::Array) => vec![Rego::from(vec![value.clone()])],
         _ => scalar(value, to).into_iter().collect(),
@@ -26,7 +29,7 @@ pub(super) fn coerced(value: &Rego, to: Type) -> Vec<Rego> {
 }
 
 /// The list that a string is to a server that expects a delimiter.
-pub(super) fn split(value: &Rego) -> Option<Rego> {
+fn split(value: &Rego) -> Option<Rego> {
     const DELIMITERS: [char; 3] = [',', '|', ' '];
     let text = value.as_string().ok().filter(|text| text.contains(DELIMITERS))?;
     Some(Rego::from(text.split(DELIMITERS).filter(|item| !item.is_empty()).map(Rego::from).collect::<Vec<_>>()))
@@ -48,11 +51,4 @@ fn scalar(value: &Rego, to: Type) -> Option<Rego> {
         Type::Boolean => (is_among(TRUE) || is_among(FALSE)).then(|| Rego::Bool(is_among(TRUE))),
         Type::Array | Type::Object => None,
     }
-}
-
-/// Whether a value is true to Rego, but spells `false`. Other words do not count, because a bare reference also tests for presence.
-pub(super) fn spells_false(value: &Rego) -> bool {
-    let is_word = |value: &Rego| value.as_string().is_ok_and(|text| text.eq_ignore_ascii_case("false"));
-    let is_false = |item: &Rego| is_word(item) || *item == Rego::Bool(false);
-    is_word(value) || value.as_array().is_ok_and(|items| !items.is_empty() && items.iter().all(is_false))
 }

@@ -38,6 +38,7 @@ mod survey;
 mod vote;
 
 use core::fmt;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use regorus::Value as Rego;
@@ -80,6 +81,8 @@ pub struct RegoPolicy {
     pub(super) reads_declaration: bool,
     /// The argument names that it reads.
     pub(super) spellings: Arc<Spellings>,
+    /// The same names, wherever they are.
+    names: Arc<BTreeSet<Box<str>>>,
 }
 
 impl fmt::Debug for RegoPolicy {
@@ -154,6 +157,7 @@ impl RegoPolicy {
             features,
             reads_declaration: true,
             spellings: Arc::default(),
+            names: Arc::default(),
         };
         Ok((policy, survey))
     }

@@ -60,12 +60,6 @@ pub(super) enum Use {
     Collection,
     /// The instruction works only on this type.
     Needs(Type),
-    /// A test such as `is_string`.
-    Test(Type),
-    /// A function such as `count`, whose result depends on the type.
-    Generic,
-    /// `sprintf` prints a list, or a string.
-    Format,
 }
 
 /// The origin of a value. regorus shares strings and collections, so their address tells an argument from an equal constant.
@@ -94,8 +88,6 @@ impl Origin {
 pub(super) struct Operands {
     /// `input.args`. The first evaluation converts the call's arguments.
     pub(super) args: Option<Rego>,
-    /// Whether uses that fit their operand's type are recorded too.
-    pub(super) records_all: bool,
     /// Each operand, whose address stays in use this way, and its uses with their other operands.
     uses: BTreeMap<Origin, (Rego, Vec<(Use, Rego)>)>,
     seen: BTreeSet<(Origin, Use, Origin)>,
@@ -103,9 +95,9 @@ pub(super) struct Operands {
     objects: Option<BTreeSet<Origin>>,
     /// The call depth of the current instruction.
     depth: usize,
-    /// The call depth and the body of the running loop over an object in the arguments. It meets members of every type, so its
-    /// operations show no expected type.
-    scan: Option<(usize, Range<usize>)>,
+    /// The loops over an object in the arguments, and the rules that they call, each with the call depth at its start. Such a loop meets
+    /// members of every type, so its operations show no expected type. A rule has no body here, and is evaluated once for all callers.
+    scans: Vec<(usize, Option<Range<usize>>)>,
 }
 
 /// The objects in a value, including itself.
@@ -132,19 +124,13 @@ impl Operands {
 
     fn add(&mut self, operand: &Rego, usage: Use, other: &Rego) {
         let Some(actual) = Type::of(operand) else { return };
-        let usage = match usage {
-            _ if self.scan.is_none() => usage,
-            Use::Test(_) => Use::Generic,
-            _ => return,
-        };
         let fits = match usage {
             Use::Equality => Type::of(other).is_none_or(|it| it == actual),
-            Use::Needs(expected) | Use::Test(expected) => expected == actual,
-            Use::Generic => true,
-            Use::Format => actual == Type::String,
+            Use::Needs(expected) => expected == actual,
             Use::Lookup | Use::Collection => false,
         };
-        if (self.records_all || !fits) && self.seen.insert((Origin::of(operand), usage, Origin::of(other))) {
+        let is_scanning = matches!(self.scans.last(), Some((_, Some(_))));
+        if !fits && !is_scanning && self.seen.insert((Origin::of(operand), usage, Origin::of(other))) {
             let (_, uses) = self.uses.entry(Origin::of(operand)).or_insert_with(|| (operand.clone(), Vec::new()));
             uses.push((usage, other.clone()));
         }
@@ -165,7 +151,10 @@ impl Operands {
     /// Advances to the stop at `pc`, and records the references such as `x.a` before it, which have no stop of their own.
     pub(super) fn advance(&mut self, program: &Program, (pc, depth): (usize, usize), registers: &[Rego]) {
         self.depth = depth;
-        self.scan.take_if(|(start, body)| depth < *start || (depth == *start && !body.contains(&pc)));
+        let runs = |(start, body): &(usize, Option<Range<usize>>)| {
+            depth > *start || (depth == *start && body.as_ref().is_some_and(|body| body.contains(&pc)))
+        };
+        while self.scans.pop_if(|scan| !runs(scan)).is_some() {}
         let before = program.instructions.get(..pc).unwrap_or_default().iter().rev();
         for instruction in before.take(MEMBER_DISTANCE_MAX) {
             if let Instruction::IndexLiteral { container, .. } = *instruction {
@@ -203,7 +192,9 @@ impl Operands {
             }
             I::Contains { collection, value, .. } => {
                 self.add(register(value), Use::Lookup, register(collection));
-                self.add(register(collection), Use::Collection, register(value));
+                if !matches!(register(collection), Rego::Object(_)) {
+                    self.add(register(collection), Use::Collection, register(value));
+                }
             }
             I::Index { container, key, .. } => self.index(register(container), register(key)),
             I::ChainedIndex { params_index } => {
@@ -223,14 +214,15 @@ impl Operands {
             I::LoopStart { params_index } => {
                 let Some(params) = tables.loop_params.get(usize::from(params_index)) else { return };
                 let collection = register(params.collection);
-                [Type::Array, Type::Object].into_iter().for_each(|it| self.needs(collection, it));
-                if self.scan.is_none()
-                    && matches!(collection, Rego::Object(_))
+                if !matches!(collection, Rego::Array(_) | Rego::Object(_)) {
+                    [Type::Array, Type::Object].into_iter().for_each(|it| self.needs(collection, it));
+                } else if matches!(collection, Rego::Object(_))
                     && self.objects.get_or_insert_with(|| objects(self.args.as_ref())).contains(&Origin::of(collection))
                 {
-                    self.scan = Some((self.depth, usize::from(params.body_start)..usize::from(params.loop_end)));
+                    self.scans.push((self.depth, Some(usize::from(params.body_start)..usize::from(params.loop_end))));
                 }
             }
+            I::CallRule { .. } if !self.scans.is_empty() => self.scans.push((self.depth, None)),
             _ => {
                 if let Some((name, arguments)) = builtins::called(program, instruction, registers) {
                     self.builtin(name, &arguments);
@@ -240,23 +232,9 @@ impl Operands {
     }
 
     fn builtin(&mut self, name: &str, arguments: &[&Rego]) {
-        use Type::{Array, Boolean, Number, Object, String};
+        use Type::{Array, Number, Object, String};
         let expected: &[Type] = match (name, arguments) {
-            ("is_string", [value]) => return self.add(value, Use::Test(String), &Rego::Null),
-            ("is_number", [value]) => return self.add(value, Use::Test(Number), &Rego::Null),
-            ("is_boolean", [value]) => return self.add(value, Use::Test(Boolean), &Rego::Null),
-            ("is_array", [value]) => return self.add(value, Use::Test(Array), &Rego::Null),
-            ("is_object", [value]) => return self.add(value, Use::Test(Object), &Rego::Null),
-            ("count" | "type_name", [value]) => return self.add(value, Use::Generic, &Rego::Null),
             ("object.get", [object, key, _]) => return self.index(object, key),
-            ("sprintf", [Rego::String(format), all @ Rego::Array(values)]) => {
-                let wants_number = builtins::has_unformattable_value(format, all);
-                return values.iter().for_each(|value| match value {
-                    Rego::String(_) if wants_number => self.add(value, Use::Generic, &Rego::Null),
-                    Rego::Array(_) | Rego::String(_) => self.add(value, Use::Format, &Rego::Null),
-                    _ => {}
-                });
-            }
             ("concat", [_, Rego::Array(items)]) => return items.iter().for_each(|item| self.needs(item, String)),
             ("sum" | "max" | "min", [Rego::Array(items)]) if items.iter().any(|item| item.as_string().is_ok()) => {
                 return items.iter().for_each(|item| self.needs(item, Number));

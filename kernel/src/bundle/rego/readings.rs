@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use regorus::Value as Rego;
 
-use super::coercion::{coerced, spells_false, split};
+use super::coercion::coerced;
 use super::fuel::{Exhausted, Fuel};
 use super::operands::{Operands, Type, Use};
 use super::{RegoInput, RegoPolicy, RegoVote, vote};
@@ -27,8 +27,6 @@ const VISITS_PER_UNIT: usize = 8;
 /// The strength of the evidence that the policy expects a value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Evidence {
-    /// It tests for the type, prints the value, or may test its truth.
-    Guess,
     /// An instruction needs the type.
     Type,
     /// It compares the argument with this very value.
@@ -88,8 +86,6 @@ struct Findings {
     conversions: Vec<(Path, Vec<(Rego, Evidence)>)>,
     /// Conversions of values whose own type the policy expects too.
     contradicted: Vec<(Place, Evidence)>,
-    /// Conversions to a type that the policy only tests for, as in `deny if is_array(…)`.
-    unused: Vec<(Place, Evidence)>,
 }
 
 /// The reason why a search ends early.
@@ -176,7 +172,7 @@ impl<F: Facts> Search<'_, F> {
     ) -> Result<(), Stop> {
         for alternative in 0..found.conversions.iter().map(|(_, values)| values.len()).max().unwrap_or(0) {
             let (mut operands, mut changes) = (Operands::default(), changes.clone());
-            (operands.args, operands.records_all) = (base.args.clone(), true);
+            operands.args.clone_from(&base.args);
             self.fuel.spend((changes.len() / VISITS_PER_UNIT) as u64)?;
             for (path, values) in &found.conversions {
                 let (value, evidence) = values.get(alternative).or(values.last()).ok_or(Exhausted)?;
@@ -190,10 +186,7 @@ impl<F: Facts> Search<'_, F> {
             let (vote, spent, checked) = self.policy.eval_as(self.input, self.facts, budgets, &mut operands);
             self.fuel.spend(spent.saturating_add(checked))?;
             let next = self.findings(&operands, &changes)?;
-            // An evaluation that ended early shows nothing to be unused.
-            let is_complete = !matches!(vote, RegoVote::Error | RegoVote::BudgetExhausted);
-            let doubtful = if next.contradicted.is_empty() && is_complete { &next.unused } else { &next.contradicted };
-            if doubtful.is_empty() {
+            if next.contradicted.is_empty() {
                 let before = self.vote.as_ref().unwrap_or(first);
                 let vote = vote::stricter(before.clone(), vote);
                 if vote != *before {
@@ -204,8 +197,8 @@ impl<F: Facts> Search<'_, F> {
                     }
                 }
             } else if next.conversions.is_empty() {
-                // Until then, an argument that is not yet converted may be the cause of the doubt.
-                return Err(Stop::Dropped(doubtful.clone()));
+                // Until then, an argument that is not yet converted may be the cause.
+                return Err(Stop::Dropped(next.contradicted));
             }
             if depth == DEPTH_MAX {
                 return Err(Stop::Exhausted);
@@ -248,15 +241,10 @@ impl<F: Facts> Search<'_, F> {
             self.fuel.spend((uses.len() / VISITS_PER_UNIT) as u64)?;
             let mut values = Vec::new();
             if let Some(Change { original, evidence, .. }) = changes.get(path.positions.as_slice()) {
-                let is_generic = uses.iter().any(|(usage, _)| *usage == Use::Generic);
-                let others: Vec<_> = uses.iter().copied().filter(|(usage, _)| *usage != Use::Format).collect();
-                let against = self.evidence(&others, original)?.max(is_generic.then_some(Evidence::Guess));
-                if against >= Some(*evidence) {
+                if self.evidence(&uses, original)? >= Some(*evidence) {
                     found.contradicted.push((path.place(), *evidence));
-                } else if *evidence == Evidence::Guess && !is_used(value, &uses) {
-                    found.unused.push((path.place(), *evidence));
                 }
-            } else if !uses.is_empty() || spells_false(value) {
+            } else if !uses.is_empty() && !matches!(value, Rego::Object(_)) {
                 values = self.conversions((path, value), &uses)?;
             }
             if values.is_empty() {
@@ -278,27 +266,22 @@ impl<F: Facts> Search<'_, F> {
     ) -> Result<Vec<(Rego, Evidence)>, Exhausted> {
         let mut values = Vec::new();
         for to in Type::ALL.into_iter().filter(|to| Type::of(value) != Some(*to)) {
-            let is_false = to == Type::Boolean && spells_false(value);
-            if !is_false && !uses.iter().any(|(usage, other)| may_expect(*usage, other, to)) {
+            if !uses.iter().any(|(usage, other)| may_expect(*usage, other, to)) {
                 continue;
             }
             self.fuel.spend(path.cost())?;
             let place = path.place();
             let dropped = self.dropped.get(&place).copied();
-            if self.declared.is_some_and(|tool| !to.names().iter().any(|name| tool.admits(&place, name))) {
+            // Only a loop over all members can reach an argument that the policy does not name.
+            let is_named = place.iter().flatten().next_back().is_some_and(|name| self.policy.names.contains(&**name));
+            if !is_named || self.declared.is_some_and(|tool| !to.names().iter().any(|name| tool.admits(&place, name))) {
                 continue;
             }
             // Converting reads the whole value.
             self.fuel.read(value)?;
-            let mut all = coerced(value, to);
-            let count = all.len();
-            all.extend((to == Type::Array).then(|| split(value)).flatten());
-            for (position, other) in all.into_iter().enumerate() {
-                let guess = (is_false && other == Rego::Bool(false)).then_some(Evidence::Guess);
-                // A server that expects one value reads the first or the last.
-                let evidence = self.evidence(uses, &other)?.max(guess);
-                let evidence = evidence.filter(|it| *it > Evidence::Guess || position == 0 || position + 1 == count);
-                values.extend(evidence.filter(|it| Some(*it) > dropped).map(|evidence| (other, evidence)));
+            for other in coerced(value, to) {
+                let evidence = self.evidence(uses, &other)?.filter(|it| Some(*it) > dropped);
+                values.extend(evidence.map(|evidence| (other, evidence)));
             }
         }
         Ok(values)
@@ -310,13 +293,8 @@ impl<F: Facts> Search<'_, F> {
         for (usage, other) in uses.iter().copied() {
             self.fuel.spend(1)?;
             let is_match = match (usage, other, value) {
-                (Use::Needs(expected) | Use::Test(expected), ..) if Type::of(value) == Some(*expected) => {
-                    let is_guess = matches!(usage, Use::Test(_));
-                    strongest = strongest.max(Some(if is_guess { Evidence::Guess } else { Evidence::Type }));
-                    false
-                }
-                (Use::Format, _, Rego::String(_)) => {
-                    strongest = strongest.max(Some(Evidence::Guess));
+                (Use::Needs(expected), ..) => {
+                    strongest = strongest.max((Type::of(value) == Some(*expected)).then_some(Evidence::Type));
                     false
                 }
                 (Use::Equality, ..) => self.fuel.compare(value, other).map(|()| value == other)?,
@@ -341,15 +319,6 @@ fn may_expect(usage: Use, other: &Rego, of_type: Type) -> bool {
         Use::Equality => Type::of(other) == Some(of_type),
         Use::Lookup => of_type < Type::Array,
         Use::Collection => of_type == Type::Array,
-        Use::Needs(expected) | Use::Test(expected) => expected == of_type,
-        Use::Format => of_type == Type::String,
-        Use::Generic => false,
+        Use::Needs(expected) => expected == of_type,
     }
-}
-
-/// Whether the policy examines more of a value than its type. A bare test for `false` leaves no record.
-fn is_used(value: &Rego, uses: &[&(Use, Rego)]) -> bool {
-    let examines = |usage, other| Type::of(value).is_some_and(|actual| may_expect(usage, other, actual));
-    *value == Rego::Bool(false)
-        || uses.iter().any(|(usage, other)| !matches!(usage, Use::Test(_)) && examines(*usage, other))
 }

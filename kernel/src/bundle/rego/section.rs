@@ -79,7 +79,8 @@ pub(in crate::bundle) fn read(
             }
             let reads_declaration = survey.reads_declaration(mapping.as_deref());
             let spellings = Arc::new(survey.arguments.spellings(&survey.rules, mapping.as_deref(), data.as_ref()));
-            let policy = RegoPolicy { kinds: kinds.into(), mapping, reads_declaration, spellings, ..policy };
+            let names = Arc::new(spellings.names().map(Box::from).collect());
+            let policy = RegoPolicy { kinds: kinds.into(), mapping, reads_declaration, spellings, names, ..policy };
             super::lint::lint(&policy, &survey, tools, at, d);
             files.warnings.iter().for_each(|warning| d.lint(at, LintKind::RegoDifference, warning.clone()));
             Some(policy)
