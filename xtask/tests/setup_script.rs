@@ -99,15 +99,23 @@ fn without_root_the_exact_command_is_printed() {
 
 #[test]
 fn root_installs_what_is_missing_and_nothing_else() {
-    let machine = Machine::without("root", &["git", "python3"], true);
+    let machine = Machine::without("root", &["make", "git"], true);
     let bin = machine.bin.display();
     let install = format!(
-        "[ \"$1\" = install ] || exit 0; shift; echo \"asked: $*\"; for p in git python3; do printf '#!/bin/sh\\n' > {bin}/$p; /bin/chmod 755 {bin}/$p; done"
+        "[ \"$1\" = install ] || exit 0; shift; echo \"asked: $*\"; for p in make git; do printf '#!/bin/sh\\n' > {bin}/$p; /bin/chmod 755 {bin}/$p; done"
     );
     machine.program("apt-get", &install);
     let (code, output) = machine.set_up();
     assert_eq!(code, 0, "{output}");
-    assert!(output.contains("asked: -y --no-install-recommends git python3\n"), "{output}");
+    assert!(output.contains("asked: -y --no-install-recommends make git\n"), "{output}");
+}
+
+#[test]
+fn an_old_python_is_named_with_ways_to_get_a_newer_one() {
+    let machine = Machine::without("python", &[], true);
+    machine.program("python3", "exit 1");
+    let (code, output) = machine.set_up();
+    assert!(code == 1 && output.contains("must be Python 3.") && output.contains("pyenv install"), "{output}");
 }
 
 #[test]

@@ -52,7 +52,7 @@ impl Target {
         }
         let mut seen: BTreeSet<String> = self.oauth.iter().map(|_| "authorization".to_owned()).collect();
         for (name, value) in pairs(&self.header).chain(pairs(&self.secret_header)) {
-            if name.parse::<HeaderName>().is_err() || HeaderValue::from_str(value).is_err() {
+            if name.parse::<HeaderName>().is_err() || HeaderValue::from_bytes(value.as_bytes()).is_err() {
                 return Err("a header's name or value has an invalid character".to_owned());
             }
             if !seen.insert(header_key(name)) || name.eq_ignore_ascii_case("content-type") {

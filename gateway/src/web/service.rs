@@ -73,7 +73,7 @@ fn header_name(name: &str) -> Result<HeaderName, String> {
 }
 
 fn header_value(name: &HeaderName, value: &str) -> Result<HeaderValue, String> {
-    HeaderValue::from_str(value)
+    HeaderValue::from_bytes(value.as_bytes())
         .map_err(|_| format!("the value of the header {name} has a line break or a control character"))
 }
 
@@ -283,4 +283,15 @@ impl Service {
 pub fn redirect_target(from: &Url, response: &Response) -> Option<Url> {
     let location = response.headers().get(hyper::header::LOCATION).filter(|_| response.status().is_redirection())?;
     crate::url_syntax::parse(from.join(core::str::from_utf8(location.as_bytes()).ok()?).ok()?.as_str()).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_configured_header_may_be_utf8_but_has_no_line_break() {
+        assert_eq!(header_value(&header::FROM, "Zoë").unwrap().as_bytes(), "Zoë".as_bytes());
+        assert!(header_value(&header::FROM, "a\r\nb").is_err());
+    }
 }

@@ -75,7 +75,7 @@ impl Shop {
         let url = format!("http://127.0.0.1:{}{path}", self.replicas[replica].port);
         let request = reqwest::Client::builder().no_proxy().build().unwrap().post(url).body(body.to_string());
         let headers = headers.iter().chain(&[("content-type", "application/json")]);
-        let request = headers.fold(request, |request, (name, value)| request.header(*name, *value));
+        let request = headers.fold(request, |request, (name, value)| request.header(*name, value.as_bytes()));
         request.send().await.unwrap().text().await.unwrap()
     }
 

@@ -37,13 +37,14 @@ fn authority(params: &mut CertificateParams) {
 
 impl Holder {
     fn root() -> Holder {
-        let (mut params, key) = (CertificateParams::default(), KeyPair::generate().unwrap());
+        let (mut params, key) =
+            (CertificateParams::default(), KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap());
         authority(&mut params);
         Holder { chain: vec![params.self_signed(&key).unwrap()], params, key }
     }
 
     fn issue(&self, change: Change) -> Holder {
-        self.issue_for(KeyPair::generate().unwrap(), change)
+        self.issue_for(KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap(), change)
     }
 
     fn issue_for(&self, key: KeyPair, change: Change) -> Holder {
@@ -107,7 +108,10 @@ fn bad_requests(root: &Holder) -> Vec<(v1::ExchangeTokenRequest, &'static str)> 
     let holders = leaves.map(|(change, cause)| (root.issue(change), cause)).into_iter().chain([
         (Holder::root().issue(|_| ()), "not signed by an authority"),
         (good().issue(|_| ()), "lacks the key usage keyCertSign"),
-        (Holder { key: KeyPair::generate().unwrap(), ..good() }, "not signed by the SVID's key"),
+        (
+            Holder { key: KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap(), ..good() },
+            "not signed by the SVID's key",
+        ),
         (Holder { chain: Vec::new(), ..good() }, "1 to 6 certificates"),
     ]);
     let proofs = [
@@ -157,7 +161,7 @@ async fn clients_follow_the_rotation_of_svid_and_bundle() {
     fs::write(&config, text).unwrap();
     let connect = || Settings::read(&config).unwrap().client().unwrap();
     let client = connect();
-    Holder { key: KeyPair::generate().unwrap(), ..old.issue(|_| ()) }.write(&rig);
+    Holder { key: KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap(), ..old.issue(|_| ()) }.write(&rig);
     let error = client.whoami(Deadline::after(Duration::from_secs(3))).await.unwrap_err().to_string();
     assert!(error.contains("the key of another certificate") && error.contains("try again"), "{error}");
     for algorithm in [&rcgen::PKCS_RSA_SHA256, &rcgen::PKCS_ECDSA_P384_SHA384] {

@@ -30,7 +30,7 @@ impl DevPki {
         params.distinguished_name.push(DnType::CommonName, "Assent development authority");
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-        let issuer = CertifiedIssuer::self_signed(params, KeyPair::generate()?)?;
+        let issuer = CertifiedIssuer::self_signed(params, KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?)?;
         let node = issue(&issuer, "dev", "spiffe://assent/node/dev")?;
         let client = issue(&issuer, "operator", "spiffe://assent/client/operator")?;
         Ok(DevPki { authority: issuer.pem(), node, client })
@@ -45,7 +45,7 @@ fn issue(issuer: &CertifiedIssuer<'_, KeyPair>, name: &str, spiffe: &str) -> Res
     params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
     // Python's default TLS settings require it.
     params.use_authority_key_identifier_extension = true;
-    let key = KeyPair::generate()?;
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
     let certificate = params.signed_by(&key, issuer)?;
     Ok(Pem { certificate: certificate.pem(), key: key.serialize_pem() })
 }

@@ -120,7 +120,7 @@ fn read_secret(path: &Path) -> Result<Zeroizing<String>, FeedError> {
 }
 
 fn secret_value(text: &str) -> Option<HeaderValue> {
-    let mut value = HeaderValue::from_str(text).ok().filter(|_| text.is_ascii())?;
+    let mut value = HeaderValue::from_str(text).ok()?;
     value.set_sensitive(true);
     Some(value)
 }

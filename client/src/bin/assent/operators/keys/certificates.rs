@@ -38,7 +38,7 @@ impl Authority {
 
     /// Like [`Authority::new`], valid for this many days.
     pub fn lasting(name: &str, days: u64) -> Result<Self, CliError> {
-        let key_pair = KeyPair::generate().map_err(failed)?;
+        let key_pair = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).map_err(failed)?;
         let key = Zeroizing::new(key_pair.serialize_pem());
         let mut params = params(name, days)?;
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
@@ -59,7 +59,7 @@ impl Authority {
 
     /// Signs a new leaf that several nodes share.
     pub fn shared_leaf(&self, name: &str, hosts: &[String], spiffe_ids: &[String]) -> Result<Pair, CliError> {
-        let key_pair = KeyPair::generate().map_err(failed)?;
+        let key_pair = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).map_err(failed)?;
         let mut params = params(name, VALID_DAYS)?;
         params.is_ca = IsCa::ExplicitNoCa;
         params.use_authority_key_identifier_extension = true;
