@@ -54,6 +54,8 @@ impl Container {
     }
 
     fn google_with(builder: GoogleCloudStorageBuilder, bucket: &Bucket) -> Result<Container> {
+        // The batch API is a second endpoint, which a configured server need not have.
+        let builder = builder.with_disable_bulk_delete(true);
         let server = bucket.option("endpoint").unwrap_or_else(|| "https://storage.googleapis.com".to_owned());
         let server = endpoint(&server).map_err(StorageError::Failed)?;
         let builder = builder.with_bucket_name(&bucket.name).with_http_connector(Connector::default());
