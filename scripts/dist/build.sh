@@ -74,7 +74,7 @@ train() {
     local llvm profdata=$rust_tools/llvm-profdata counts=$work/counts
     llvm=$(rustc -vV | sed -n 's/^LLVM version: //p')
     [[ -x $profdata ]] || profdata=$(conda_install "llvm-tools=$llvm" && type -P llvm-profdata) ||
-        fail "needs llvm-profdata $llvm: run \`rustup component add llvm-tools\`"
+        skip "needs llvm-profdata $llvm: run \`rustup component add llvm-tools\`"
     compile instrumented assentd assent-gateway assent assent-verify assent-load
     rm -rf "$counts"
     # --governed requires --beside, but these subjects need no other system.
