@@ -82,16 +82,9 @@ fn a_list_does_not_hide_a_value() {
 
 #[test]
 fn a_scalar_does_not_hide_a_list() {
-    for condition in [r#""closed" in x"#, r#"x[_] == "closed""#, r#"some item in x; not item in {"open", "new"}"#] {
-        check_values(
-            "",
-            condition,
-            &[r#""closed""#, r#""open,closed""#, r#""[\"closed\"]""#],
-            &[r#"["open"]"#, r#""open""#],
-        );
+    for condition in [r#""closed" in x"#, r#"x == ["closed"]"#] {
+        check_values("", condition, &[r#""closed""#], &[r#"["open"]"#, r#""open""#, r#""not closed""#]);
     }
-    check_values("", r#"x[0] == "closed""#, &[r#""closed""#], &[r#""open""#]);
-    check_values("", r#"x.owner == "ceo""#, &[r#""{\"owner\":\"ceo\"}""#], &[r#""{\"owner\":\"me\"}""#, r#""{""#]);
 }
 
 #[test]
@@ -130,6 +123,8 @@ fn a_policy_that_handles_or_rejects_other_types_allows_ordinary_calls() {
         ("", r#"sprintf("to %v", [x]); count(x) > 3"#, vec![r#"["ada@example.com"]"#]),
         ("", "not x", vec![r#""false""#, "[7,false]"]),
         ("", "true in input.args", vec!["1"]),
+        ("", r#"not "image" in x; some part in x; not part.type == "text""#, vec![r#""hello there""#, r#""[{}]""#]),
+        ("", "x == []", vec![r#"" ""#, r#""[]""#]),
         ("", "some k in object.keys(input.args); is_number(input.args[k]); input.args[k] > 9", vec![r#""94107""#]),
         ("", "some value in x; is_number(value); value > 9", vec![r#"["Ada","94107",5]"#]),
         (scan, r#"not found; sprintf("%d", [x]) == "9""#, vec!["5"]),
@@ -184,6 +179,12 @@ fn too_many_readings_exhaust_the_budget() {
     activate_version(&mut world, 13);
     let paths = (0..2_000).map(|n| format!(r#""/{n}""#)).collect::<Vec<_>>().join(",");
     denied(&ask(&mut world, "get", &format!(r#"{{"x":[{paths},"/admin"]}}"#)), &[PolicyBudget]);
+    // Each conversion follows the keys above it.
+    let policy = with_rego("", "", "input.args[input.args.key].x[_] == 0");
+    activate_source(&mut world, &source("schema: {type: object}", &policy));
+    let call = |key: &str| format!(r#"{{"key":"{key}","{key}":{{"x":[{}]}}}}"#, [r#""1""#; 200].join(","));
+    assert_eq!(ask(&mut world, "get", &call("k")).verdict, Allow);
+    denied(&ask(&mut world, "get", &call(&"k".repeat(50_000))), &[PolicyBudget]);
 }
 
 fn with_rule(condition: &str) -> String {

@@ -2,37 +2,21 @@
 
 use regorus::Value as Rego;
 
+use super::lenient;
 use super::operands::Type;
-use super::{convert, lenient};
-use crate::value;
 
 /// The longest string that is read as a number.
 const NUMBER_BYTES_MAX: usize = 128;
 const TRUE: [&str; 6] = ["true", "1", "yes", "on", "y", "t"];
 const FALSE: [&str; 6] = ["false", "0", "no", "off", "n", "f"];
 
-/// The values of another type that a server may read for this one.
+/// The values of another type that a server may read for a list, string, number or boolean.
 pub(super) fn coerced(value: &Rego, to: Type) -> Vec<Rego> {
     match (value, to) {
         (Rego::Array(items), _) => items.iter().filter_map(|item| scalar(item, to)).collect(),
-        (Rego::String(text), Type::Array | Type::Object) => {
-            let is_json = text.trim_start().starts_with(if to == Type::Array { '[' } else { '{' });
-            let parsed = is_json.then(|| convert::to_rego(&value::parse(text.as_bytes()).ok()?)).flatten();
-            match (parsed, to) {
-                (None, Type::Array) => [Rego::from(vec![value.clone()])].into_iter().chain(split(value)).collect(),
-                (parsed, _) => parsed.into_iter().collect(),
-            }
-        }
-        (Rego::Number(_) | Rego::Bool(_), Type::Array) => vec![Rego::from(vec![value.clone()])],
+        (_, Type::Array) => vec![Rego::from(vec![value.clone()])],
         _ => scalar(value, to).into_iter().collect(),
     }
-}
-
-/// The list that a string is to a server that expects a delimiter.
-fn split(value: &Rego) -> Option<Rego> {
-    const DELIMITERS: [char; 3] = [',', '|', ' '];
-    let text = value.as_string().ok().filter(|text| text.contains(DELIMITERS))?;
-    Some(Rego::from(text.split(DELIMITERS).filter(|item| !item.is_empty()).map(Rego::from).collect::<Vec<_>>()))
 }
 
 fn scalar(value: &Rego, to: Type) -> Option<Rego> {
@@ -49,6 +33,6 @@ fn scalar(value: &Rego, to: Type) -> Option<Rego> {
         _ if text.len() > NUMBER_BYTES_MAX => None,
         Type::Number => lenient::number(&text.trim().replace('_', "")),
         Type::Boolean => (is_among(TRUE) || is_among(FALSE)).then(|| Rego::Bool(is_among(TRUE))),
-        Type::Array | Type::Object => None,
+        Type::Array => None,
     }
 }

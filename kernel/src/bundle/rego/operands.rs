@@ -10,21 +10,17 @@ use regorus::rvm::instructions::{Instruction, LiteralOrRegister};
 
 use super::builtins;
 
-/// Most instructions between a reference to a member and the operation on it.
-const MEMBER_DISTANCE_MAX: usize = 4;
-
-/// A JSON type other than null.
+/// A JSON type that can be converted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Type {
     String,
     Number,
     Boolean,
     Array,
-    Object,
 }
 
 impl Type {
-    pub(super) const ALL: [Type; 5] = [Type::String, Type::Number, Type::Boolean, Type::Array, Type::Object];
+    pub(super) const ALL: [Type; 4] = [Type::String, Type::Number, Type::Boolean, Type::Array];
 
     pub(super) const fn of(value: &Rego) -> Option<Type> {
         Some(match value {
@@ -32,7 +28,6 @@ impl Type {
             Rego::Number(_) => Type::Number,
             Rego::Bool(_) => Type::Boolean,
             Rego::Array(_) => Type::Array,
-            Rego::Object(_) => Type::Object,
             _ => return None,
         })
     }
@@ -44,7 +39,6 @@ impl Type {
             Type::Number => &["number", "integer"],
             Type::Boolean => &["boolean"],
             Type::Array => &["array"],
-            Type::Object => &["object"],
         }
     }
 }
@@ -144,23 +138,17 @@ impl Operands {
         match (container, key) {
             (Rego::Object(_) | Rego::Set(_), _) => self.add(key, Use::Lookup, container),
             (_, Rego::Number(_)) => self.needs(container, Type::Array),
-            _ => self.needs(container, Type::Object),
+            _ => {}
         }
     }
 
-    /// Advances to the stop at `pc`, and records the references such as `x.a` before it, which have no stop of their own.
-    pub(super) fn advance(&mut self, program: &Program, (pc, depth): (usize, usize), registers: &[Rego]) {
+    /// Advances to the stop at `pc`.
+    pub(super) fn advance(&mut self, pc: usize, depth: usize) {
         self.depth = depth;
         let runs = |(start, body): &(usize, Option<Range<usize>>)| {
             depth > *start || (depth == *start && body.as_ref().is_some_and(|body| body.contains(&pc)))
         };
         while self.scans.pop_if(|scan| !runs(scan)).is_some() {}
-        let before = program.instructions.get(..pc).unwrap_or_default().iter().rev();
-        for instruction in before.take(MEMBER_DISTANCE_MAX) {
-            if let Instruction::IndexLiteral { container, .. } = *instruction {
-                registers.get(usize::from(container)).into_iter().for_each(|it| self.needs(it, Type::Object));
-            }
-        }
     }
 
     /// Records the operands of the instruction that is about to run.
@@ -192,9 +180,7 @@ impl Operands {
             }
             I::Contains { collection, value, .. } => {
                 self.add(register(value), Use::Lookup, register(collection));
-                if !matches!(register(collection), Rego::Object(_)) {
-                    self.add(register(collection), Use::Collection, register(value));
-                }
+                self.add(register(collection), Use::Collection, register(value));
             }
             I::Index { container, key, .. } => self.index(register(container), register(key)),
             I::ChainedIndex { params_index } => {
@@ -214,9 +200,8 @@ impl Operands {
             I::LoopStart { params_index } => {
                 let Some(params) = tables.loop_params.get(usize::from(params_index)) else { return };
                 let collection = register(params.collection);
-                if !matches!(collection, Rego::Array(_) | Rego::Object(_)) {
-                    [Type::Array, Type::Object].into_iter().for_each(|it| self.needs(collection, it));
-                } else if matches!(collection, Rego::Object(_))
+                self.needs(collection, Type::Array);
+                if matches!(collection, Rego::Object(_))
                     && self.objects.get_or_insert_with(|| objects(self.args.as_ref())).contains(&Origin::of(collection))
                 {
                     self.scans.push((self.depth, Some(usize::from(params.body_start)..usize::from(params.loop_end))));
@@ -232,7 +217,7 @@ impl Operands {
     }
 
     fn builtin(&mut self, name: &str, arguments: &[&Rego]) {
-        use Type::{Array, Number, Object, String};
+        use Type::{Array, Number, String};
         let expected: &[Type] = match (name, arguments) {
             ("object.get", [object, key, _]) => return self.index(object, key),
             ("concat", [_, Rego::Array(items)]) => return items.iter().for_each(|item| self.needs(item, String)),
@@ -248,7 +233,6 @@ impl Operands {
             ("substring", _) => &[String, Number, Number],
             ("array.slice", _) => &[Array, Number, Number],
             ("array.concat" | "array.reverse" | "max" | "min" | "sort" | "sum", _) => &[Array; 2],
-            ("object.filter" | "object.keys" | "object.remove", _) => &[Object],
             ("abs" | "ceil" | "floor" | "numbers.range" | "round", _) => &[Number; 2],
             ("contains" | "endswith" | "indexof" | "json.unmarshal" | "lower" | "replace" | "split", _)
             | ("startswith" | "upper", _) => &[String; 3],

@@ -1,7 +1,7 @@
 //! Evaluates a policy again with the arguments converted to the types that it expects.
 //!
 //! To Rego, `["closed"]` is not `"closed"`, so a deny rule does not fire; to many servers it is. A *reading* is the arguments with such values
-//! converted. The strictest vote of all readings applies. A conversion is dropped if the policy also expects the value's own type.
+//! converted. The strictest vote of all readings applies. A conversion is dropped if the evidence for the value's own type is as strong.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -244,7 +244,7 @@ impl<F: Facts> Search<'_, F> {
                 if self.evidence(&uses, original)? >= Some(*evidence) {
                     found.contradicted.push((path.place(), *evidence));
                 }
-            } else if !uses.is_empty() && !matches!(value, Rego::Object(_)) {
+            } else if !uses.is_empty() {
                 values = self.conversions((path, value), &uses)?;
             }
             if values.is_empty() {
@@ -280,7 +280,8 @@ impl<F: Facts> Search<'_, F> {
             // Converting reads the whole value.
             self.fuel.read(value)?;
             for other in coerced(value, to) {
-                let evidence = self.evidence(uses, &other)?.filter(|it| Some(*it) > dropped);
+                let least = dropped.max((to == Type::Array).then_some(Evidence::Type));
+                let evidence = self.evidence(uses, &other)?.filter(|it| Some(*it) > least);
                 values.extend(evidence.map(|evidence| (other, evidence)));
             }
         }
@@ -319,6 +320,7 @@ fn may_expect(usage: Use, other: &Rego, of_type: Type) -> bool {
         Use::Equality => Type::of(other) == Some(of_type),
         Use::Lookup => of_type < Type::Array,
         Use::Collection => of_type == Type::Array,
-        Use::Needs(expected) => expected == of_type,
+        // A loop over a string is the usual way to skip it, as in a message whose content is a string or a list of parts.
+        Use::Needs(expected) => expected == of_type && of_type != Type::Array,
     }
 }

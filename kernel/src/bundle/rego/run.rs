@@ -55,7 +55,7 @@ pub(super) fn run(
                 }
                 fuel.stopped(&executable.stops, *pc);
                 if is_strict {
-                    operands.advance(&executable.program, (*pc, vm.get_call_stack().len()), vm.get_registers());
+                    operands.advance(*pc, vm.get_call_stack().len());
                 }
                 let answer = if executable.stops.is_match(*pc) {
                     operands.needs(argument, Type::String);
