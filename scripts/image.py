@@ -65,23 +65,29 @@ def libraries(program: Path) -> set[str]:
     return set(re.findall(r"(/\S+) \(0x", output("ldd", str(program))))
 
 
+def destinations(shared: set[str]) -> dict[str, str]:
+    """The host's libraries by their paths in the image. It has no ld.so.cache, so they all go beside the C library, except the loader."""
+    directory = next((Path(path).parent for path in shared if Path(path).name == "libc.so.6"), Path("/lib"))
+    return {path if "/ld-" in path else str(directory / Path(path).name): path for path in sorted(shared)}
+
+
 def layer(programs: Path, version: str) -> bytes:
     """The image's files: the programs, the libraries that they are linked with, and nothing to start besides them."""
     files = Archive()
     for name in PROGRAMS:
         files.file(f"usr/bin/{name}", (programs / name).read_bytes(), 0o755)
-    shared = sorted(set().union(*(libraries(programs / name) for name in PROGRAMS)))
-    for path in shared:
-        files.file(path.lstrip("/"), Path(path).read_bytes(), 0o755)
+    shared = destinations(set().union(*(libraries(programs / name) for name in PROGRAMS)))
+    for destination, path in shared.items():
+        files.file(destination.lstrip("/"), Path(path).read_bytes(), 0o755)
     files.file("etc/passwd", f"assent:x:{USER}:{USER}::/data:/nowhere\n".encode())
     files.file("etc/group", f"assent:x:{USER}:\n".encode())
     files.file(AUTHORITIES.lstrip("/"), Path(AUTHORITIES).read_bytes())
     files.folder("data", USER)
     texts = documents(programs, version)
     bill = json.loads(texts["sbom.cdx.json"])
-    for path in [*shared, AUTHORITIES]:
+    for name, path in (shared | {AUTHORITIES: AUTHORITIES}).items():
         digest = hashlib.sha256(Path(path).read_bytes()).hexdigest()
-        bill["components"].append({"type": "file", "name": path, "hashes": [{"alg": "SHA-256", "content": digest}]})
+        bill["components"].append({"type": "file", "name": name, "hashes": [{"alg": "SHA-256", "content": digest}]})
     for name, text in (texts | {"sbom.cdx.json": json.dumps(bill, indent=1)}).items():
         files.file(f"usr/share/doc/assent/{name}", text.encode())
     for notice in filter(Path.exists, HOST_NOTICES):

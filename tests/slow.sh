@@ -86,7 +86,7 @@ kubernetes() {
     tests/kubernetes/identity.py "$target/kube-identity" "$release"
     tests/kubernetes/first.sh "$first_image"
     previous=$(tests/compat/build.sh)
-    "$previous/scripts/image.py" "$previous/target/assent.tar" "$previous/target/debug" localhost/assent:previous
+    tests/kubernetes/older_image.py "$previous" "$previous/target/assent.tar" "$previous/target/debug" localhost/assent:previous
     tests/kubernetes/test.py "$target/kube" "$target/assent.tar" "$release" "$first_image/first.tar" "$first_image/target/debug" "$previous"
 }
 

@@ -14,4 +14,4 @@ cd "$folder"
 git checkout --quiet "$COMMIT"
 unset CARGO_TARGET_DIR ROCKSDB_LIB_DIR ASSENT_ROCKSDB_DIR
 CARGO_PROFILE_DEV_DEBUG=0 cargo build --locked --bins -p assent-node -p assent-client -p assent-verifier -p assent-gateway
-scripts/image.py first.tar target/debug localhost/assent:first
+"$OLDPWD/tests/kubernetes/older_image.py" . first.tar target/debug localhost/assent:first
