@@ -68,8 +68,9 @@ class Ledger:
         hosts = [f"*.{self._peers}", self._peers, self.service, f"{short}.svc", short, self.name, "localhost"]
         names = [f"URI:spiffe://assent/node/{self.name}-{number}" for number in range(NODES_MAX)]
         names += [f"DNS:{host}" for host in hosts]
+        # Without a subject, the names must be critical (RFC 5280), which Python verifies.
         (keys / "tls.ext").write_text(
-            f"subjectAltName = {', '.join(names)}\nextendedKeyUsage = serverAuth, clientAuth\n"
+            f"subjectAltName = critical, {', '.join(names)}\nextendedKeyUsage = serverAuth, clientAuth\n"
         )
         new = "openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj / -keyout tls.key -out tls.csr"
         sign = "openssl x509 -req -in tls.csr -CA ca.pem -CAkey ca.key -days 90 -extfile tls.ext -out tls.crt"
