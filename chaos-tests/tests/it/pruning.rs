@@ -10,6 +10,7 @@ use assent_chaos_tests::support::raw_client::with_token;
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call, token_of};
 use assent_ledger::hash::leaf_hash;
 use assent_ledger::ids::{Seq, TreeSize};
+use assent_node::store::Store;
 use assent_proto::v1;
 use assent_sdk::Deadline;
 use assent_testkit::cluster::Cluster;
@@ -40,20 +41,28 @@ pub async fn prune(cluster: &Cluster, size: u64) {
     .await;
 }
 
+/// Seals what is open, and waits for its upload. An upload that is still running would recreate an unmounted directory.
+async fn finish_uploads(real: &RealCluster, store: &Store) {
+    let progress = || store.progress().borrow().clone();
+    let before = progress().sealed;
+    seal_until(&real.cluster, "the open span is sealed", || progress().sealed > before).await;
+    until("every span is anchored", async || matches!(progress(), now if now.anchored == now.sealed)).await;
+}
+
+async fn quiet_entry(real: &RealCluster, seq: Seq) -> Result<v1::EntryRecord, tonic::Status> {
+    let request = v1::EntriesRequest { tenant: "quiet".to_owned(), from_seq: seq.0, limit: 1, ..Default::default() };
+    let stream = ledger(real, 0).await.entries(with_token(&token_of("quiet"), request)).await;
+    stream.unwrap().into_inner().message().await.map(Option::unwrap)
+}
+
 /// A read of a pruned entry leaves its slot before it asks the archive, which is unmounted, and runs again as a second slice.
 async fn cold_reads_change_slots(real: &RealCluster, pruned: Seq, recent: Seq) {
     let names = ["assent_scan_slices_total", "assent_cold_reads_total"];
     let counts = || names.map(|name| metric(real.cluster.nodes()[0].ports.http, name));
-    let mut node = ledger(real, 0).await;
-    let mut list = async |from: Seq| {
-        let request =
-            v1::EntriesRequest { tenant: "quiet".to_owned(), from_seq: from.0, limit: 1, ..Default::default() };
-        node.entries(with_token(&token_of("quiet"), request)).await.unwrap().into_inner().message().await
-    };
     let [slices, downloads] = counts();
-    assert_eq!(list(recent).await.unwrap().unwrap().seq, recent.0);
+    assert_eq!(quiet_entry(real, recent).await.unwrap().seq, recent.0);
     assert_eq!(counts(), [slices + 1, downloads]);
-    assert_eq!(code(&list(pruned).await.unwrap_err()), "ARCHIVE_UNAVAILABLE");
+    assert_eq!(code(&quiet_entry(real, pruned).await.unwrap_err()), "ARCHIVE_UNAVAILABLE");
     // One attempt loads the tenant's part, and for that the span's manifest.
     assert_eq!(counts(), [slices + 3, downloads + 2]);
 }
@@ -73,6 +82,7 @@ async fn a_tenant_that_was_quiet_is_sealed_without_the_archive_and_the_disk_shri
     load(0).await;
     let denied = v1::EvaluateRequest { tool: "crm.delete".to_owned(), ..allowed_call(1) };
     let last = Seq(real.agent("quiet").evaluate(denied, deadline()).await.unwrap().response.seq);
+    let hash = leaf_hash(&quiet_entry(&real, last).await.unwrap().leaf);
     load(40).await;
     real.cluster.stop(0).await.unwrap();
     let blob_bytes = || -> u64 {
@@ -85,7 +95,6 @@ async fn a_tenant_that_was_quiet_is_sealed_without_the_archive_and_the_disk_shri
     real.cluster.edit_config(0, |text| text + &history(1)).unwrap();
     let hosted = HostedNode::start(&real.cluster.nodes()[0].config).await;
     let store = hosted.node.store().clone();
-    let hash = leaf_hash(&store.local_entry(last).unwrap().unwrap());
     busy.evaluate(allowed_call(80), deadline()).await.unwrap();
     // Once their tokens have expired, the decisions are no longer live.
     hosted.clock.set_ahead(120);
@@ -94,11 +103,7 @@ async fn a_tenant_that_was_quiet_is_sealed_without_the_archive_and_the_disk_shri
     })
     .await;
 
-    // An upload that is still running would recreate the directory.
-    let sealed = store.progress().borrow().sealed;
-    while store.progress().borrow().anchored < sealed {
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+    finish_uploads(&real, &store).await;
     std::fs::rename(real.cluster.worm_dir(), real.dir().join("unmounted")).unwrap();
     let next = Seq(real.agent("quiet").evaluate(allowed_call(2), deadline()).await.unwrap().response.seq);
     let heads = store.tenant_heads_before(store.floor()).unwrap();
@@ -111,6 +116,26 @@ async fn a_tenant_that_was_quiet_is_sealed_without_the_archive_and_the_disk_shri
     }
     seal_until(&real.cluster, "the entry is cosigned", || store.progress().borrow().cosigned.0 > next.0).await;
     assert!(!hosted.node.fence().is_up());
+    hosted.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_archive_that_is_unmounted_between_two_reads_is_not_damaged() {
+    let mut real = RealCluster::create("unmounted", |spec| spec.nodes = 1).await;
+    real.cluster.stop(0).await.unwrap();
+    let hosted = HostedNode::start(&real.cluster.nodes()[0].config).await;
+    let store = hosted.node.store().clone();
+    finish_uploads(&real, &store).await;
+    finish_uploads(&real, &store).await;
+    let seals = store.seals(TreeSize(0), 2).unwrap();
+
+    store.archived_manifest(&seals[0]).unwrap();
+    std::fs::rename(real.cluster.worm_dir(), real.dir().join("unmounted")).unwrap();
+    let error = store.archived_manifest(&seals[1]).unwrap_err().to_string();
+    assert!(error.contains("the archive cannot be read"), "{error}");
+    assert_eq!(store.archive_damage(), None);
+    std::fs::rename(real.dir().join("unmounted"), real.cluster.worm_dir()).unwrap();
+    store.archived_manifest(&seals[1]).unwrap();
     hosted.stop().await;
 }
 

@@ -7,7 +7,6 @@ mod span;
 use std::cell::Cell;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
-use std::time::Duration;
 
 use assent_ledger::archive::{SpanName, SpanObject};
 use assent_ledger::hash::Hash;
@@ -199,7 +198,7 @@ impl Store {
 
     /// Fails unless the archive responds and has the newest anchored span.
     pub(crate) fn probe_archive(&self) -> Result<(), ColdError> {
-        self.cold()?.scrub_fetcher.archive(&self.view(), Duration::ZERO).map(|_| ())
+        self.cold()?.scrub_fetcher.confirm(&self.view()).map(|_| ())
     }
 
     pub(crate) fn set_scrub_warning(&self, warning: Option<String>) {

@@ -18,8 +18,6 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 const BYTES_PER_SECOND_MIN: u64 = 2 << 20;
 /// How long reads fail at once after a timeout. Otherwise every queued read would wait for its own timeout.
 const FAIL_FAST_FOR: Duration = Duration::from_secs(5);
-/// How long the archive counts as mounted after its newest span was seen.
-const CONFIRMED_FOR: Duration = Duration::from_secs(1);
 
 static RUNTIME: LazyLock<std::io::Result<Runtime>> =
     LazyLock::new(|| Builder::new_multi_thread().worker_threads(1).thread_name("cold-reads").enable_all().build());
@@ -31,8 +29,8 @@ pub(in crate::store) struct Fetcher {
 
 #[derive(Default)]
 struct Known {
-    /// The archive of this node's lineage, and when it was confirmed.
-    archive: Option<(AnchorTarget, Instant)>,
+    /// The archive of this node's lineage.
+    archive: Option<AnchorTarget>,
     timed_out: Option<Instant>,
 }
 
@@ -45,26 +43,37 @@ impl Fetcher {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What an object has of a range of bytes; `None` if the archive is there and the object is not.
+    /// What an object has of a range of bytes; `None` if it is absent, which counts only within [`Fetcher::find`].
     pub(super) fn read(
         &self,
         view: &Generation,
         (folder, object): (SpanFolder, SpanObject),
         range: Range<u64>,
     ) -> Result<Option<Bytes>, ColdError> {
-        let archive = self.archive(view, Duration::MAX)?;
-        let found = self.run(range.end - range.start, async move { archive.range(folder, object, range).await })?;
-        if found.is_none() {
-            self.archive(view, CONFIRMED_FOR)?;
-        }
-        Ok(found)
+        let known = self.known().archive.clone();
+        let archive = known.map_or_else(|| self.confirm(view), Ok)?;
+        self.run(range.end - range.start, async move { archive.range(folder, object, range).await })
     }
 
-    /// An unmounted directory or a wrong bucket must not look like an archive whose objects have expired.
-    pub(super) fn archive(&self, view: &Generation, age_max: Duration) -> Result<AnchorTarget, ColdError> {
-        if let Some((archive, _)) = self.known().archive.clone().filter(|(_, at)| at.elapsed() < age_max) {
-            return Ok(archive);
+    /// Runs reads that may find nothing. `None` means that the archive is there and the object is not.
+    pub(super) fn find<T>(
+        &self,
+        view: &Generation,
+        mut read: impl FnMut() -> Result<Option<T>, ColdError>,
+    ) -> Result<Option<T>, ColdError> {
+        // An outage may have ended between the first read and its confirmation.
+        for _ in 0..2 {
+            if let Some(found) = read()? {
+                return Ok(Some(found));
+            }
+            self.confirm(view)?;
         }
+        Ok(None)
+    }
+
+    /// Checks that the archive has the newest anchored span. An unmounted directory or a wrong bucket must not look like an archive whose
+    /// objects are expired or lost.
+    pub(super) fn confirm(&self, view: &Generation) -> Result<AnchorTarget, ColdError> {
         let lacks = || {
             ColdError::Unavailable(
                 "it lacks the newest anchored span; check the [anchor] settings and the mount".to_owned(),
@@ -80,7 +89,7 @@ impl Fetcher {
             Ok(archive.holds(span, &manifest).await?.then_some(archive))
         };
         let archive = self.run(0, find)?.ok_or_else(lacks)?;
-        self.known().archive = Some((archive.clone(), Instant::now()));
+        self.known().archive = Some(archive.clone());
         Ok(archive)
     }
 

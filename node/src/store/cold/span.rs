@@ -102,19 +102,22 @@ impl ArchivedSpan {
         view: &Generation,
         seal: &SealRow,
     ) -> Result<Option<Manifest>, ColdError> {
-        for layout in [Layout::Packed, Layout::PerTenant] {
-            self.folder.layout = layout;
-            if let Some(bytes) = from.read(view, (self.folder, SpanObject::Manifest), 0..NOTE_BYTES_MAX as u64)? {
-                let is_committed = seal.cosigned.as_ref().is_some_and(|row| row.manifest == sha256(&[&bytes]));
-                let manifest = Note::parse(&bytes).ok().and_then(|note| Manifest::parse(note.text()).ok());
-                self.manifest = bytes;
-                return manifest
-                    .filter(|_| is_committed)
-                    .map(Some)
-                    .ok_or_else(|| self.damaged(SpanObject::Manifest, DIFFERS));
+        let in_any_layout = || {
+            for layout in [Layout::Packed, Layout::PerTenant] {
+                self.folder.layout = layout;
+                if let Some(bytes) = from.read(view, (self.folder, SpanObject::Manifest), 0..NOTE_BYTES_MAX as u64)? {
+                    return Ok(Some(bytes));
+                }
             }
-        }
-        self.may_lack(view, SpanObject::Manifest).map(|()| None)
+            Ok(None)
+        };
+        let Some(bytes) = from.find(view, in_any_layout)? else {
+            return self.may_lack(view, SpanObject::Manifest).map(|()| None);
+        };
+        let is_committed = seal.cosigned.as_ref().is_some_and(|row| row.manifest == sha256(&[&bytes]));
+        let manifest = Note::parse(&bytes).ok().and_then(|note| Manifest::parse(note.text()).ok());
+        self.manifest = bytes;
+        manifest.filter(|_| is_committed).map(Some).ok_or_else(|| self.damaged(SpanObject::Manifest, DIFFERS))
     }
 
     fn index(&mut self, map: &[u8]) -> Result<(), ColdError> {
@@ -200,7 +203,7 @@ impl ArchivedSpan {
     ) -> Result<Vec<Bytes>, ColdError> {
         let start = parts.first().map_or(0, |first| first.offset);
         let end = parts.last().map_or(0, |last| last.offset + last.length);
-        let Some(mut bytes) = from.read(view, (self.folder, object), start..end)? else {
+        let Some(mut bytes) = from.find(view, || from.read(view, (self.folder, object), start..end))? else {
             return self.may_lack(view, object).map(|()| Vec::new());
         };
         let verified = |part: &Part| {
