@@ -3,7 +3,7 @@
 
 use assent_ledger::ids::{TenantId, Time};
 
-use crate::bundle::{DeniedCall, FACT_REASON, Limits};
+use crate::bundle::{CAUSE_REASON, DeniedCall, ErrorCause, FACT_REASON, Limits};
 use crate::command::CallContext;
 use crate::event::{CONTEXT_ROLE, DETAIL_ROLE, END_USER_ROLE, INPUT_ROLE, PolicyDecision, PolicyDetail};
 use crate::limits::{REFUSAL_MICROS, REPEATS_CEILING_FACTOR};
@@ -35,7 +35,7 @@ pub struct Denial<'a> {
 impl Denial<'_> {
     /// The detail; `None` when the arguments were erased. For a decision with a standing refusal, use [`refusal`] instead.
     pub fn detail(&self, state: &impl StateRead) -> Option<String> {
-        let PolicyDecision { codes, effects, .. } = self.decision;
+        let PolicyDecision { codes, effects, rules, .. } = self.decision;
         let has = |code| codes.contains(&code);
         let inputs = (self.payload)(INPUT_ROLE)?;
         let reasons = (self.payload)(DETAIL_ROLE).and_then(|bytes| PolicyDetail::read(&bytes));
@@ -51,6 +51,18 @@ impl Denial<'_> {
         let runtime = effects.runtime.and_then(|hash| {
             state.runtime(self.tenant, &self.decision.environment).filter(|rules| rules.hash() == hash)
         });
+        let may_have_cause = has(ReasonCode::PolicyError) || has(ReasonCode::ComputeRejected);
+        let is_cause = |reason: &mut String| may_have_cause && reason.starts_with(CAUSE_REASON);
+        let mut causes: Vec<String> =
+            reasons.extract_if(.., is_cause).map(|mut reason| reason.split_off(CAUSE_REASON.len())).collect();
+        causes.dedup();
+        // Only an error without a recorded cause is inferred from the rules. A rule whose condition failed has not matched.
+        let (mut unexplained, mut rules) = (codes.clone(), rules.clone().map(|rules| rules.shown).unwrap_or_default());
+        unexplained.retain(|code| causes.is_empty() || *code != ReasonCode::PolicyError);
+        for cause in &causes {
+            // Only once, because the baseline may have a rule with the same id.
+            rules.extract_if(.., |id| *cause == ErrorCause::Condition(id).text()).next();
+        }
         let call = DeniedCall {
             bundle: bundle.as_deref(),
             runtime: runtime.as_deref(),
@@ -59,8 +71,8 @@ impl Denial<'_> {
             tool: &self.decision.tool,
             inputs: &inputs,
             context: &context,
-            codes,
-            rules: self.decision.rules.as_ref().map(|rules| rules.shown.as_slice()).unwrap_or_default(),
+            codes: &unexplained,
+            rules: &rules,
         };
         let limits = bundle.as_ref().map(|bundle| bundle.limits()).unwrap_or_default();
         let is_own = |reason: &mut String| {
@@ -74,12 +86,13 @@ impl Denial<'_> {
         if said.is_empty() || !codes.iter().all(|code| explained.contains(code)) {
             said.extend(call.detail());
         }
+        said.extend(joined(&causes));
         if !has(ReasonCode::RegoDenied) {
             // What Rego said about a vote that did not deny is not why the call was denied. A sequence is recorded last.
             let is_named = has(ReasonCode::BehaviourSequence) && Rules::of(version_in_force(state)).sequences_are_named;
             reasons = reasons.pop().filter(|_| is_named).into_iter().collect();
         }
-        said.extend((!reasons.is_empty()).then(|| beginning(&reasons.join("; "), REASONS_BYTES_MAX).into_owned()));
+        said.extend(joined(&reasons));
         said.extend(codes.iter().filter_map(|code| self.limit(*code, limits)));
         if let Some(bundle) = bundle.as_ref().filter(|_| has(ReasonCode::TooManyWaiting)) {
             let most = bundle.approvals().max_waiting;
@@ -87,8 +100,7 @@ impl Denial<'_> {
         }
         let of_run = self.of_run(state, limits);
         if said.is_empty() && !(has(ReasonCode::RunRestricted) && of_run.is_some()) {
-            // Nothing about this call in particular: what the main reason means for every call.
-            said.extend(codes.first().map(|code| code.description().to_owned()));
+            said.extend(meaning(codes));
         }
         said.extend(of_run);
         Some(said.join("; "))
@@ -126,6 +138,19 @@ impl Denial<'_> {
             run.mode == RunMode::Normal && is_strike && run.counters.strikes.saturating_add(1) == limits.strikes;
         is_last.then(|| "one more denial restricts this run to reading (`limits.strikes`)".to_owned())
     }
+}
+
+/// What the main code means for every call. Beside `COMPUTE_REJECTED`, it is usually about the replacement.
+fn meaning(codes: &[ReasonCode]) -> Option<String> {
+    let (main, rejected) = (*codes.first()?, ReasonCode::ComputeRejected);
+    Some(match main != rejected && codes.contains(&rejected) {
+        true => format!("{}; {}", rejected.description(), main.description()),
+        false => main.description().to_owned(),
+    })
+}
+
+fn joined(reasons: &[String]) -> Option<String> {
+    (!reasons.is_empty()).then(|| beginning(&reasons.join("; "), REASONS_BYTES_MAX).into_owned())
 }
 
 fn restriction(tenant: &TenantId, run_id: &str, run: &RunRecord) -> String {

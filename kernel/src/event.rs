@@ -46,7 +46,7 @@ pub use control::{
 };
 pub use decision::{PolicyDecision, ShownRules};
 pub use detail::PolicyDetail;
-pub(crate) use detail::with_params;
+pub(crate) use detail::{add_reason, with_params};
 pub use effects::{Effects, ShadowVote, StandingRefusal};
 pub use execution::{ExpiredToken, TokenExpired, ToolRequest, ToolResponse};
 pub use expiry::ExpirySwept;

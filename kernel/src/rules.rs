@@ -154,6 +154,11 @@ impl Version {
         Version(version_in_force(state))
     }
 
+    /// A `POLICY_ERROR` is recorded with its cause.
+    pub(crate) const fn records_error_causes(self) -> bool {
+        self.0 >= 13
+    }
+
     /// No command stores a record beyond its limits. Before version 13 some could.
     pub(crate) const fn checks_stored_limits(self) -> bool {
         self.0 >= 13

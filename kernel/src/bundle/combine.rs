@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::call::Call;
+use super::cause::{self, ErrorCause};
 use super::contract::{Contract, Strength};
 use super::facts::{Facts, Situation};
 use super::limits::{OBLIGATIONS_MAX, SHADOW_MAX};
@@ -36,6 +37,7 @@ pub(super) struct Votes<'a> {
     /// Obligations that were not written in the bundle but made by its policy in Rego.
     made: Vec<Obligation>,
     reasons: Vec<String>,
+    records_error_causes: bool,
     approval: Option<ApprovalNeed>,
     disjoint_fields_lock: bool,
     /// Whether an approval needs signed votes.
@@ -79,6 +81,7 @@ impl<'a> Votes<'a> {
             obligations: Vec::new(),
             made: Vec::new(),
             reasons: Vec::new(),
+            records_error_causes: facts.records_error_causes(),
             approval: None,
             disjoint_fields_lock: facts.disjoint_fields_lock(),
             needs_signatures: false,
@@ -109,6 +112,14 @@ impl<'a> Votes<'a> {
     /// A vote against the call, or an error, which is one too.
     pub(super) fn deny(&mut self, code: ReasonCode) {
         self.codes.push(code);
+    }
+
+    /// A part of the policy that cannot be applied to the call.
+    pub(super) fn error(&mut self, cause: ErrorCause<'_>) {
+        self.codes.push(ReasonCode::PolicyError);
+        if self.records_error_causes && !self.reasons.contains(&cause.reason()) {
+            self.reasons.push(cause.reason());
+        }
     }
 
     /// A vote for the call.
@@ -194,7 +205,7 @@ impl<'a> Votes<'a> {
             }
             Verdict::Compute => match rule.compute.apply(call.args) {
                 Some(replacement) => self.compute(replacement, call),
-                None => self.codes.push(ReasonCode::PolicyError),
+                None => self.error(ErrorCause::Compute),
             },
             Verdict::Allow => {
                 self.agreed = true;
@@ -279,7 +290,8 @@ impl<'a> Votes<'a> {
         baseline.shadow.into_iter().for_each(|vote| self.shadow(vote));
         self.obligations.extend(baseline.obligations);
         self.made.extend(baseline.made);
-        self.reasons.extend(baseline.reasons);
+        let attribute = if self.records_error_causes { cause::of_baseline } else { core::convert::identity };
+        self.reasons.extend(baseline.reasons.into_iter().map(attribute));
         self.accumulate.extend(baseline.accumulate);
     }
 
@@ -313,7 +325,10 @@ impl<'a> Votes<'a> {
     /// A rule whose condition could not be evaluated.
     pub(super) fn failed(&mut self, rule: &'a Rule, code: ReasonCode) {
         self.against.push(&rule.id);
-        self.codes.push(code);
+        match code {
+            ReasonCode::PolicyError => self.error(ErrorCause::Condition(&rule.id)),
+            other => self.codes.push(other),
+        }
     }
 
     /// A rule that is only tried and matches, or whose condition could not be evaluated.
@@ -383,7 +398,8 @@ impl<'a> Votes<'a> {
         };
         // An obligation that cannot be passed on must not be forgotten silently. Where that is only observed the call runs, and is added up.
         if outcome.obligations.len() > OBLIGATIONS_MAX {
-            let Outcome { rules, reasons, accumulate, .. } = outcome;
+            let Outcome { rules, mut reasons, accumulate, .. } = outcome;
+            reasons.extend(self.records_error_causes.then(|| ErrorCause::Obligations.reason()));
             let baseline = if self.baseline_obliges { Verdict::Deny } else { self.baseline };
             outcome = Outcome { rules, reasons, baseline, accumulate, ..Outcome::deny(ReasonCode::PolicyError) };
         }

@@ -146,26 +146,36 @@ impl CounterTerms {
     /// A call's key, which is empty for a budget without keys, and its amount if that comes from the call.
     ///
     /// # Errors
-    /// The code that denies the call, and which of the two is missing.
+    /// The code that denies the call, and what the budget needs.
     pub(crate) fn claim(
         &self,
         call: &Call<'_>,
         situation: &Situation<'_>,
         work: &Work,
-    ) -> Result<(String, Option<Amount>), (ReasonCode, &'static str)> {
-        // Only a missing look-up and an exhausted meter have codes of their own.
-        let value = |expression: &Cel, what| match expression.value_of_call(call, situation, work) {
-            Err(code @ (ReasonCode::FactMissing | ReasonCode::PolicyBudget)) => Err((code, what)),
-            value => Ok(value.unwrap_or(Value::Null)),
+    ) -> Result<(String, Option<Amount>), (ReasonCode, String)> {
+        let needs = |what: &str, expression: &Cel, fault: &str| {
+            format!("needs its {what} `{}`, which {fault}", expression.source())
+        };
+        let value = |what, expression: &Cel| {
+            expression.value_of_call(call, situation, work).map_err(|code| {
+                // Only a missing look-up and an exhausted meter have codes of their own.
+                let is_own = matches!(code, ReasonCode::FactMissing | ReasonCode::PolicyBudget);
+                let code = if is_own { code } else { ReasonCode::BudgetExceeded };
+                (code, needs(what, expression, "is missing or cannot be evaluated"))
+            })
         };
         let key = self.key.as_ref().map(|key| {
-            let key = key_text(&value(key, "key")?).map(|key| super::compared_text(&key).into_owned());
-            key.filter(|key| (1..=COUNTER_KEY_BYTES_MAX).contains(&key.len()))
-                .ok_or((ReasonCode::BudgetExceeded, "key"))
+            let value = value("key", key)?;
+            let fault = match key_text(&value).map(|text| super::compared_text(&text).into_owned()) {
+                Some(text) if (1..=COUNTER_KEY_BYTES_MAX).contains(&text.len()) => return Ok(text),
+                _ if value == Value::Null || value.as_str() == Some("") => "this call lacks",
+                _ => &format!("must be an integer or a string of 1 to {COUNTER_KEY_BYTES_MAX} bytes"),
+            };
+            Err((ReasonCode::BudgetExceeded, needs("key", key, fault)))
         });
-        let amount = self.amount.as_ref().map(|amount| match value(amount, "amount")? {
+        let amount = self.amount.as_ref().map(|amount| match value("amount", amount)? {
             Value::Number(amount) => Ok(Amount::of(&amount)),
-            _ => Err((ReasonCode::BudgetExceeded, "amount")),
+            _ => Err((ReasonCode::BudgetExceeded, needs("amount", amount, "is missing or not a number"))),
         });
         Ok((key.transpose()?.unwrap_or_default(), amount.transpose()?))
     }

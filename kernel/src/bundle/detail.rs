@@ -4,6 +4,7 @@
 use std::borrow::Cow;
 
 use super::call::{Call, Seen, at};
+use super::cause::ErrorCause;
 use super::compiled::CompiledBundle;
 use super::condition::{Check, Condition, Scratch};
 use super::contract::{Contract, Test};
@@ -114,7 +115,7 @@ impl DeniedCall<'_> {
         let runtime = self.runtime.map_or(&[][..], |runtime| &runtime.rules);
         let rule = runtime.iter().chain(&bundle.rules).find(|rule| *rule.id == *id)?;
         if has(ReasonCode::PolicyError) && rule.condition.is_some() {
-            return Some(format!("the condition of {id} could not be evaluated for these arguments"));
+            return Some(ErrorCause::Condition(id).text());
         }
         let said = (rule.verdict == Verdict::Deny).then(|| denying(rule, args, memo))?;
         let said = match rule.part.as_ref().and_then(|_| matched_parts(rule, seen)) {

@@ -107,6 +107,11 @@ pub trait Facts {
         true
     }
 
+    /// Whether the cause of an error is added to the outcome's reasons, as a ledger does from kernel version 13 on.
+    fn records_error_causes(&self) -> bool {
+        false
+    }
+
     /// Whether the ledger or the call's enforcement point fulfils obligations of this kind.
     fn can_fulfil(&self, _kind: &str) -> bool {
         true

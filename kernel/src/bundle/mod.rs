@@ -10,6 +10,7 @@ mod behaviour;
 mod budgets;
 mod call;
 mod capability;
+mod cause;
 mod cel;
 mod combine;
 mod compile;
@@ -75,6 +76,7 @@ pub use behaviour::{Advance, Behaviour, BehaviourAction, Happening, Limits, What
 pub use budgets::{Budget, Rate};
 pub use call::Call;
 pub use capability::{CapabilityView, LeaseTerms};
+pub(crate) use cause::{CAUSE_REASON, ErrorCause};
 pub(crate) use compile::check_new;
 pub use compile::{check, compile, compile_as, compile_named, compile_sharing};
 pub use compiled::CompiledBundle;

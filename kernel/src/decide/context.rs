@@ -4,9 +4,11 @@ use core::cell::Cell;
 
 use assent_ledger::ids::{TenantId, Time};
 
+use crate::bundle::ErrorCause;
 use crate::command::{Caller, Command};
 use crate::event::{Event, EventBody};
 use crate::refusal::Refusal;
+use crate::rules::Version;
 use crate::state::keys::{LedgerRecord, ProgressRecord, TenantRecord};
 use crate::state::{Record, StateKey, StateRead};
 
@@ -40,6 +42,11 @@ impl<'a, S: StateRead> Context<'a, S> {
 
     pub(super) fn event(&self, tenant: &TenantId, body: impl Into<EventBody>) -> Event {
         Event::new(tenant.clone(), self.actor(), body)
+    }
+
+    /// The reason to record for a `POLICY_ERROR`, if the kernel version records one.
+    pub(super) fn recorded_cause(&self, cause: ErrorCause<'_>) -> Option<String> {
+        Version::in_force(self.state).records_error_causes().then(|| cause.reason())
     }
 
     /// The tenant, which must exist and be enabled.

@@ -71,6 +71,15 @@ impl PolicyDetail {
     }
 }
 
+/// Adds a reason to a decision whose payloads are already built.
+pub(crate) fn add_reason(payloads: &mut Vec<PayloadIntent>, reason: Option<String>) {
+    let Some(reason) = reason else { return };
+    let known = payloads.extract_if(.., |payload| payload.role == DETAIL_ROLE).last();
+    let mut detail = known.and_then(|payload| PolicyDetail::read(&payload.bytes)).unwrap_or_default();
+    detail.reasons.push(reason);
+    payloads.extend(detail.into_payload());
+}
+
 /// A decision's obligations with the parameters that its payloads hold; those of an erased payload are gone.
 pub(crate) fn with_params(recorded: &[Obligation], payloads: &[PayloadIntent]) -> Vec<Obligation> {
     let mut all = recorded.to_vec();

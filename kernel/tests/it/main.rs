@@ -60,6 +60,7 @@ mod disabled_agents;
 mod disjoint_fields;
 mod end_of_time;
 mod erasable_conditions;
+mod error_causes;
 mod every_command;
 mod execution;
 mod facts;

@@ -15,7 +15,7 @@ use crate::bundle::fields::{Fields, list, literal, text, wrong_type};
 use crate::bundle::limits::{OBLIGATION_BYTES_MAX, OBLIGATION_PARAMS_MAX, OBLIGATIONS_MAX};
 use crate::bundle::obligation::{params_bytes, read_kind};
 use crate::bundle::source::{Node, NodeKind};
-use crate::bundle::{Facts, Obligation, Replacement, Tool, Work};
+use crate::bundle::{ErrorCause, Facts, Obligation, Replacement, Tool, Work};
 use crate::reason::ReasonCode;
 use crate::value::{Object, Value};
 use crate::verdict::Verdict;
@@ -213,7 +213,7 @@ impl CompiledBundle {
         match self.rego_vote(&seen.compared(), facts, work) {
             RegoVote::Absent => {}
             RegoVote::Undefined => votes.deny(ReasonCode::RegoUndefined),
-            RegoVote::Error => votes.deny(ReasonCode::PolicyError),
+            RegoVote::Error => votes.error(ErrorCause::Rego),
             RegoVote::BudgetExhausted => votes.deny(ReasonCode::PolicyBudget),
             RegoVote::Vote(decision) => {
                 let kinds = self.rego.as_ref().map_or(&[][..], |policy| &policy.kinds);
@@ -238,7 +238,7 @@ fn vote(decision: RegoDecision, kinds: &[Arc<str>], call: &Call<'_>, votes: &mut
                 params,
                 made: true,
             }),
-            None => votes.deny(ReasonCode::PolicyError),
+            None => votes.error(ErrorCause::Rego),
         }
     }
     match (decision.verdict, decision.compute) {
@@ -257,7 +257,7 @@ fn vote(decision: RegoDecision, kinds: &[Arc<str>], call: &Call<'_>, votes: &mut
                     let tool = compute.tool.as_deref().map(Arc::from);
                     votes.compute(Replacement { tool, args }, call);
                 }
-                None => votes.deny(ReasonCode::PolicyError),
+                None => votes.error(ErrorCause::Rego),
             }
         }
         (Verdict::Deny | Verdict::Compute, _) => votes.deny(ReasonCode::RegoDenied),

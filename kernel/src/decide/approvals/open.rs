@@ -6,10 +6,10 @@ use assent_ledger::ids::{TenantId, Time};
 
 use super::standing::{refusal, waits_already};
 use super::{approval, binding, policy_hash, signatures};
-use crate::bundle::ApprovalNeed;
+use crate::bundle::{ApprovalNeed, ErrorCause};
 use crate::decide::call::CallRequest;
 use crate::decide::context::Context;
-use crate::event::{ApprovalRequested, Event, EventBody, PolicyDecision};
+use crate::event::{ApprovalRequested, Event, EventBody, PolicyDecision, add_reason};
 use crate::limits::{APPROVAL_ROLES_MAX, APPROVALS_PER_SUBJECT_MAX, APPROVERS_MAX, INDEXED_APPROVALS_MAX};
 use crate::reason::ReasonCode;
 use crate::rules::Version;
@@ -38,6 +38,7 @@ pub(in crate::decide) fn attach<S: StateRead>(
     let need = need.unwrap_or_default();
     if need.required + need.reviewers() > APPROVERS_MAX as u32 && Version::in_force(ctx.state).checks_stored_limits() {
         // No approval could collect these votes.
+        add_reason(&mut decision.payloads, ctx.recorded_cause(ErrorCause::Approvers));
         return deny(body, ReasonCode::PolicyError);
     }
     if asked.approved_by.is_some_and(|given| given.signed) && !body.codes.contains(&ReasonCode::SignaturesRequired) {
@@ -47,6 +48,7 @@ pub(in crate::decide) fn attach<S: StateRead>(
     let is_signed = body.codes.contains(&ReasonCode::SignaturesRequired);
     if is_signed && need.reviewers() > 0 {
         // A reviewer has no key.
+        add_reason(&mut decision.payloads, ctx.recorded_cause(ErrorCause::SigningReviewer));
         return deny(body, ReasonCode::PolicyError);
     }
     let has_lifecycle = Version::in_force(ctx.state).has_call_lifecycle();

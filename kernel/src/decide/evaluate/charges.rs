@@ -1,7 +1,7 @@
 //! Steps 5 and 7: rates and budgets. What a call is charged to is part of its effects; it is taken when the decision is recorded.
 
 use super::judgement::{ActingSubject, CheckedCall, Judgement};
-use crate::bundle::{CompiledBundle, Tool};
+use crate::bundle::{CompiledBundle, ErrorCause, Tool};
 use crate::decide::budgets::{ChargedCall, charges};
 use crate::decide::call::CallRequest;
 use crate::decide::context::Context;
@@ -61,7 +61,7 @@ fn take<S: StateRead>(
     judged.new_in_run = charged.new_in_run;
     if charged.exceeded == Some(ReasonCode::PolicyError) {
         // What cannot be charged must not run, observed or not.
-        judged.soft = false;
+        (judged.soft, judged.cause) = (false, ctx.recorded_cause(ErrorCause::Charges));
     }
     charged.exceeded.map_or(Ok(()), Err)
 }

@@ -2,7 +2,7 @@
 
 use super::judgement::{CheckedCall, Judgement, against};
 use super::policy;
-use crate::bundle::{ApprovalNeed, Budget, Call, CounterTerms, Facts, Situation, Tool};
+use crate::bundle::{ApprovalNeed, Budget, Call, CounterTerms, ErrorCause, Facts, Situation, Tool};
 use crate::counters::{CounterCharge, record_text, reserved_use, with_record};
 use crate::decide::budgets::{estimate, for_each_holder};
 use crate::decide::call::CallRequest;
@@ -79,7 +79,8 @@ pub(super) fn charge<S: StateRead>(
     }
     if found.charges.len() + judged.effects.reserved.len() > BUDGETS_PER_CALL_MAX {
         // What cannot be charged must not run, observed or not.
-        (judged.soft, found) = (false, Findings { denials: vec![ReasonCode::PolicyError], ..Findings::default() });
+        (judged.soft, judged.cause) = (false, ctx.recorded_cause(ErrorCause::Charges));
+        found = Findings { denials: vec![ReasonCode::PolicyError], ..Findings::default() };
     }
     judged.budget_asked |= !found.charges.is_empty();
     judged.charges = found.charges;
@@ -119,14 +120,8 @@ impl<S: StateRead> Charging<'_, S> {
         let reason = |text: &str| format!("{BUDGET_REASON}`{}` {text}", budget.id);
         let (key, amount) = match terms.claim(&self.call, &self.situation, self.called.work) {
             Ok(claim) => claim,
-            Err((code, what)) => {
-                let (source, fault) = match what {
-                    "key" => (terms.key_source(), "this call lacks"),
-                    _ => (terms.amount_source(), "is missing or not a number"),
-                };
-                found
-                    .reasons
-                    .push(reason(&format!("needs its {what} `{}`, which {fault}", source.unwrap_or_default())));
+            Err((code, fault)) => {
+                found.reasons.push(reason(&fault));
                 return found.denials.push(code);
             }
         };

@@ -51,6 +51,8 @@ pub(super) struct Judgement {
     pub(super) bundle: Option<Hash>,
     pub(super) schema: Option<Hash>,
     pub(super) outcome: Outcome,
+    /// The cause of an error outside the rules. It is kept apart because later steps replace the outcome.
+    pub(super) cause: Option<String>,
     pub(super) effects: Effects,
     pub(super) counts: Vec<&'static str>,
     /// Counters that move by what the call is, whatever becomes of it.
@@ -88,6 +90,7 @@ impl Judgement {
             bundle: None,
             schema: None,
             outcome: Outcome::deny(code),
+            cause: None,
             effects: Effects::default(),
             counts: Vec::new(),
             seen: Vec::new(),

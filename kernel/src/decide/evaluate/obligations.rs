@@ -41,12 +41,13 @@ pub(super) fn recorded(known: &[crate::bundle::Obligation]) -> Vec<Obligation> {
 
 /// What a policy made of the call for those of the `recorded` obligations that come from it, and what it said; `None` when it did
 /// neither.
-pub(super) fn detail(recorded: &[Obligation], outcome: &Outcome) -> Option<PayloadIntent> {
+pub(super) fn detail(recorded: &[Obligation], outcome: &Outcome, cause: Option<String>) -> Option<PayloadIntent> {
     let texts = |known: &crate::bundle::Obligation| {
         known.params.iter().map(|(name, text)| (name.to_string(), text.to_string())).collect()
     };
     // Where nothing runs nothing is obliged.
     let made = outcome.obligations.iter().enumerate().take(recorded.len()).filter(|(_, known)| known.made);
     let params = made.filter(|(_, known)| !known.params.is_empty()).map(|(at, known)| (at, texts(known))).collect();
-    PolicyDetail { params, reasons: outcome.reasons.clone() }.into_payload()
+    let cause = cause.filter(|_| outcome.codes.contains(&ReasonCode::PolicyError));
+    PolicyDetail { params, reasons: outcome.reasons.iter().cloned().chain(cause).collect() }.into_payload()
 }

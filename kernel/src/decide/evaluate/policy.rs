@@ -11,8 +11,8 @@ use super::{called, obligations, orchestration, run_mode};
 use crate::accumulator::Scope;
 use crate::bundle::limits::{OBLIGATIONS_MAX, SHADOW_MAX};
 use crate::bundle::{
-    Accumulated, Adjustment, ApprovalNeed, Call, CompiledBundle, Facts, Outcome, Per, Replacement, RunFacts, Situation,
-    Tool, Work,
+    Accumulated, Adjustment, ApprovalNeed, Call, CompiledBundle, ErrorCause, Facts, Outcome, Per, Replacement,
+    RunFacts, Situation, Tool, Work,
 };
 use crate::command::Evaluate;
 use crate::decide::approvals;
@@ -95,6 +95,10 @@ impl<S: StateRead> Facts for EvaluationContext<'_, S> {
         Version::in_force(self.state).enforces_whole_baseline()
     }
 
+    fn records_error_causes(&self) -> bool {
+        Version::in_force(self.state).records_error_causes()
+    }
+
     fn can_fulfil(&self, kind: &str) -> bool {
         obligations::can_fulfil(self.asked, kind)
     }
@@ -164,12 +168,18 @@ pub(super) fn vote<S: StateRead>(
     let runs_unchanged = observe && !is_replaced_by_baseline(ctx, &outcome);
     let (original, obliged) = ((outcome.accumulate.clone(), outcome.baseline), outcome.obligations.clone());
     let (mut outcome, replaced, used) = match second_pass(asked, called, &mut facts, &replacement, cover_of) {
-        Ok((second, replaced)) => (combine(outcome, second, called.rules), Some(replaced), facts.cover.lease),
-        Err(code) => (rejected(outcome, code), None, None),
+        Ok((second, replaced)) => (combine(ctx, outcome, second, called.rules), Some(replaced), facts.cover.lease),
+        Err(code) => {
+            if code == ReasonCode::ComputeRejected && replacement.inputs().len() > INPUTS_BYTES_MAX {
+                outcome.reasons.extend(ctx.recorded_cause(ErrorCause::ReplacementSize));
+            }
+            (rejected(outcome, code), None, None)
+        }
     };
     if outcome.obligations.len() > OBLIGATIONS_MAX && Version::in_force(ctx.state).checks_stored_limits() {
         // The replacement was denied, but in observe mode the call runs and its obligations are stored.
         outcome = rejected(Outcome { obligations: Vec::new(), ..outcome }, ReasonCode::PolicyError);
+        outcome.reasons.extend(ctx.recorded_cause(ErrorCause::Obligations));
     }
     if runs_unchanged {
         (outcome.accumulate, outcome.baseline) = original;
@@ -286,14 +296,14 @@ const JSON: &str = "application/json";
 
 /// Stricter verdicts of the second pass stand. What comes with a verdict comes from both passes; what is counted and added up is
 /// that of what runs.
-fn combine(first: Outcome, second: Outcome, version: Rules) -> Outcome {
+fn combine<S: StateRead>(ctx: &Context<'_, S>, first: Outcome, second: Outcome, version: Rules) -> Outcome {
     let denied = second.verdict == Verdict::Deny;
     // What stands against the call is named first.
     let rules = if denied { union(second.rules, first.rules) } else { union(first.rules, second.rules) };
     let shadow = union(first.shadow, second.shadow).into_iter().take(SHADOW_MAX).collect();
     let mut obligations = union(first.obligations, second.obligations);
     obligations.sort();
-    let counted = Outcome {
+    let mut counted = Outcome {
         rules,
         shadow,
         obligations,
@@ -305,6 +315,7 @@ fn combine(first: Outcome, second: Outcome, version: Rules) -> Outcome {
     };
     // An obligation that cannot be passed on must not be forgotten silently.
     if !denied && counted.obligations.len() > OBLIGATIONS_MAX {
+        counted.reasons.extend(ctx.recorded_cause(ErrorCause::Obligations));
         return Outcome { codes: vec![ReasonCode::PolicyError], obligations: Vec::new(), ..counted };
     }
     let both = |one: ApprovalNeed, other| one.merge(other, version.disjoint_fields_lock);

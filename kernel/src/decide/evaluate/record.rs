@@ -54,7 +54,7 @@ pub(super) fn decision(stamp: &Stamp, asked: &CallRequest<'_>, judged: Judgement
         let content_type = "application/vnd.assent.accumulate".to_owned();
         payloads.push(PayloadIntent { role: ACCUMULATE_ROLE, content_type, bytes });
     }
-    payloads.extend(obligations::detail(&effects.obligations, &outcome));
+    payloads.extend(obligations::detail(&effects.obligations, &outcome, judged.cause));
     payloads.extend(facts.map(|facts| facts.to_payload()));
     let total = u32::try_from(outcome.rules.len()).unwrap_or(u32::MAX);
     let shown = outcome.rules.iter().take(RULES_SHOWN_MAX).map(|id| String::from(&**id)).collect();

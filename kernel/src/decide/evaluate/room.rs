@@ -3,7 +3,7 @@
 
 use super::judgement::{Judgement, against};
 use crate::accumulator::Scope;
-use crate::bundle::{Accumulate, Addend, Per, is_of_baseline};
+use crate::bundle::{Accumulate, Addend, ErrorCause, Per, is_of_baseline};
 use crate::charge::{Period, Unit, run_of_key};
 use crate::counting;
 use crate::decide::call::CallRequest;
@@ -30,7 +30,7 @@ pub(super) fn enforce<S: StateRead>(
     }
     if !judged.outcome.accumulate.iter().all(is_readable) && Version::in_force(ctx.state).checks_stored_limits() {
         // One unreadable amount would lose all of the call's additions, also the baseline's.
-        judged.soft = false;
+        (judged.soft, judged.cause) = (false, ctx.recorded_cause(ErrorCause::Amount));
         against(&mut judged.outcome, ReasonCode::PolicyError);
     } else if let Err(code) = check(ctx, asked, subject, judged) {
         judged.soft &= !judged.outcome.accumulate.iter().any(|item| item.per == Per::Run && is_of_baseline(&item.key));

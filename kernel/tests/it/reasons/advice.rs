@@ -117,7 +117,7 @@ const ADVICE: &[(ReasonCode, &str)] = &[
     (RegoDenied, "Read the Rego policy's reasons in the decision's detail."),
     (RegoUndefined, "Add a default decision to the Rego policy."),
     (NoMatchingRule, "Add a contract or an allow rule if the call should be allowed."),
-    (PolicyError, "Run `assent policy test` with this call; a rule compares incompatible values."),
+    (PolicyError, "Read the cause in the denial's detail, and run `assent policy explain` with this call."),
     (
         PolicyBudget,
         "Simplify the policy, shrink the input, or lower the call rate if the policy uses Rego. Start a new run if this one has accumulated too many counters across environments or bundles.",
