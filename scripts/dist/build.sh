@@ -5,7 +5,7 @@
 #   build.sh DIRECTORY --train    stops when the profile exists
 #
 # An interrupted build resumes. The profile is reused until the compiler or Cargo.lock changes, so that a source change recompiles only
-# the workspace. To train again, delete DIRECTORY/*.profdata.
+# the workspace. To train again, delete DIRECTORY/*.profdata. Without llvm-profdata it warns, and builds with no profile.
 set -euo pipefail
 source "$(dirname "$0")/../tools.sh"
 [[ $# -eq 1 || ($# -eq 2 && $2 == --train) ]] || usage
@@ -17,6 +17,7 @@ readonly SHIPPED=(assentd assent assent-verify assent-gateway assent-console)
 # The same in both stages, because features are a part of the symbol names.
 readonly PACKAGES=(--package=assent-{node,client,verifier,gateway,console,benches,kernel} --features assent-verifier/replay)
 host=$(rustc --print host-tuple)
+llvm=$(rustc -vV | sed -n 's/^LLVM version: //p')
 rust_tools=$(dirname "$(rustc --print target-libdir)")/bin
 built=$work/$host/dist
 # The symbol names in a profile depend on all three.
@@ -70,11 +71,14 @@ compile() {
         cargo build --locked --profile dist --target "$host" --target-dir "$work" "${PACKAGES[@]}" "${programs[@]/#/--bin=}"
 }
 
+# Prints the path of an llvm-profdata with rustc's version of LLVM. Older versions reject the counts.
+find_profdata() {
+    type -P "$rust_tools/llvm-profdata" || { conda_install "llvm-tools=$llvm" 2>/dev/null && type -P llvm-profdata; }
+}
+
+# train LLVM_PROFDATA
 train() {
-    local llvm profdata=$rust_tools/llvm-profdata counts=$work/counts
-    llvm=$(rustc -vV | sed -n 's/^LLVM version: //p')
-    [[ -x $profdata ]] || profdata=$(conda_install "llvm-tools=$llvm" && type -P llvm-profdata) ||
-        skip "needs llvm-profdata $llvm: run \`rustup component add llvm-tools\`"
+    local profdata=$1 counts=$work/counts
     compile instrumented assentd assent-gateway assent assent-verify assent-load
     rm -rf "$counts"
     # --governed requires --beside, but these subjects need no other system.
@@ -95,7 +99,16 @@ check_linkage() {
 }
 
 if [[ $host == *-linux-gnu ]]; then use_old_glibc; else environment+=("MACOSX_DEPLOYMENT_TARGET=$MACOS"); fi
-[[ -e $profile ]] || train
+if [[ ! -e $profile ]]; then
+    if profdata=$(find_profdata); then
+        train "$profdata"
+    else
+        missing="profile-guided optimization needs llvm-profdata $llvm: run \`rustup component add llvm-tools\`"
+        [[ ${2:-} != --train ]] || skip "$missing"
+        echo "warning: building without a profile; $missing" >&2
+        profile=
+    fi
+fi
 [[ ${2:-} != --train ]] || exit 0
 
 ASSENT_COMMIT=$commit compile optimized "${SHIPPED[@]}" assent-load apply
@@ -111,3 +124,4 @@ cp "${SHIPPED[@]/#/$built/}" "$built/assent-load" "$work/bin"
 ASSENT_KERNEL_PROGRAM=$built/apply scripts/step.sh determinism cargo test --locked --profile plain --package assent-kernel --test it \
     determinism::builds_processes_and_snapshots_make_no_difference -- --nocapture | tee "$work/determinism.log"
 grep -q '^test result: ok. 1 passed' "$work/determinism.log" || fail "the determinism test did not run"
+[[ -n $profile ]] || echo "warning: built without a profile; $missing" >&2

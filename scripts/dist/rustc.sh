@@ -4,7 +4,7 @@
 if [[ " $* " != *" --target "* ]]; then
     exec "$@"
 elif [[ $ASSENT_DIST_STAGE == optimized ]]; then
-    exec "$@" -C "profile-use=$ASSENT_DIST_PROFILE"
+    exec "$@" ${ASSENT_DIST_PROFILE:+"-Cprofile-use=$ASSENT_DIST_PROFILE"}
 fi
 # Instrumentation precedes LTO, so the profile does not need it. The programs that only drive the training need no optimization.
 no_lto=(-C lto=off -C linker-plugin-lto=no)
