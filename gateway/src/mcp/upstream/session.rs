@@ -177,8 +177,19 @@ impl Session {
         Ok(())
     }
 
-    /// Sends a message without waiting for a response.
-    pub async fn write(&self, message: Bytes, caller: &Requester) -> Result<(), Failure> {
+    /// Sends a notification or a response of the client.
+    pub async fn notify(&self, message: ClientMessage, caller: &Requester) -> Result<(), Failure> {
+        // The server may acknowledge a cancellation before the request's stream is dropped, which would free the id.
+        if let Some(key) = message.cancels.as_ref().map(key) {
+            let mut state = self.state();
+            if state.requests.contains_key(&key) {
+                state.abandoned.insert(key);
+            }
+        }
+        self.write(message.text.into(), caller).await
+    }
+
+    async fn write(&self, message: Bytes, caller: &Requester) -> Result<(), Failure> {
         match &self.outgoing {
             Outgoing::Pipe(input) => {
                 input.send(message).await.map_err(|_| format!("{} no longer reads its input", self.server).into())
@@ -352,5 +363,28 @@ impl Session {
         for open in std::mem::take(&mut state.requests).into_values() {
             let _ = open.response.send(Err(Failure::unknown(cause)));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used, reason = "tests")]
+    use super::*;
+
+    #[tokio::test]
+    async fn a_cancelled_id_stays_taken_when_the_server_acknowledges_at_once() {
+        let (input, _written) = mpsc::channel(1);
+        let session = Session::new("files", "agent", Duration::ZERO, Outgoing::Pipe(input), CancellationToken::new());
+        let session = Arc::new(session);
+        let read = |text| ClientMessage::of(&Message::read(text).unwrap()).unwrap();
+        let ping = || read(r#"{"jsonrpc":"2.0","id":1,"method":"ping"}"#);
+        let cancel = read(r#"{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":1}}"#);
+
+        let stream = session.request(&ping().id.unwrap(), ping(), "run", Requester::default()).unwrap();
+        session.notify(cancel, &Requester::default()).await.unwrap();
+        session.receive(r#"{"jsonrpc":"2.0","id":1,"error":{"code":0,"message":"cancelled"}}"#.into(), None).await;
+        drop(stream);
+
+        assert!(session.admit(None, Some(&ping())).is_err_and(|refusal| refusal.1.contains("same id")));
     }
 }
