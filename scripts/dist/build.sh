@@ -73,7 +73,7 @@ compile() {
 
 # Prints the path of an llvm-profdata with rustc's version of LLVM. Older versions reject the counts.
 find_profdata() {
-    type -P "$rust_tools/llvm-profdata" || { conda_install "llvm-tools=$llvm" 2>/dev/null && type -P llvm-profdata; }
+    type -P "$rust_tools/llvm-profdata" || { conda_install "llvm-tools=$llvm" && type -P llvm-profdata; }
 }
 
 # train LLVM_PROFDATA
