@@ -17,6 +17,8 @@ use crate::{
 const CONCURRENT_LINES_MAX: usize = 64;
 /// Requests that may wait for a response.
 const OPEN_MAX: usize = 10_000;
+/// Cancelled requests, after which no further request is accepted.
+const ABANDONED_MAX: usize = 100_000;
 
 /// A message to decide, or the response that refuses it.
 type Step = Result<ClientMessage, Option<String>>;
@@ -71,10 +73,14 @@ impl Relay {
             self.cancel(id);
         }
         let Some(id) = &message.id else { return Ok(message) };
-        let mut open = self.open();
+        let (mut open, abandoned) = (self.open(), self.abandoned());
         let cause = if open.contains_key(id) {
             // One response could then stand for another.
             "an open request already has this id".to_owned()
+        } else if abandoned.contains(id) {
+            "a cancelled request has the same id; use a new id for each request".to_owned()
+        } else if abandoned.len() >= ABANDONED_MAX {
+            format!("{ABANDONED_MAX} requests were cancelled; restart the server")
         } else if open.len() >= OPEN_MAX {
             format!("{OPEN_MAX} requests are waiting for the server")
         } else {
@@ -87,13 +93,11 @@ impl Relay {
     /// The client no longer waits for this request. The server may still finish it.
     fn cancel(self: &Arc<Self>, id: &Id) {
         let mut open = self.open();
-        // Servers do not respond to cancelled requests, so their ids would add up.
-        if open.len() > OPEN_MAX / 2 && open.contains_key(id) {
-            open.retain(|_, request| !matches!(request, Open::Cancelled));
-        }
         let before = open.get_mut(id).map(|request| std::mem::replace(request, Open::Cancelled));
-        drop(open);
         if let Some(Open::Sent(pending)) = before {
+            open.remove(id);
+            self.abandoned().insert(id.clone());
+            drop(open);
             self.lost(pending, "the client cancelled it");
         }
     }

@@ -84,11 +84,11 @@ impl Relay {
     fn target(&self, id: &Id) -> Target {
         let mut open = self.open();
         // The server has not seen a request that is still being decided.
-        let request = if matches!(open.get(id), Some(Open::Deciding)) { None } else { open.remove(id) };
+        let request = if matches!(open.get(id), Some(Open::Sent(_))) { open.remove(id) } else { None };
         match request {
             Some(Open::Sent(pending)) => Target::Response(pending),
-            Some(Open::Cancelled) => Target::Cancelled,
-            Some(Open::Deciding) | None => Target::Unsolicited,
+            _ if self.abandoned().contains(id) => Target::Cancelled,
+            _ => Target::Unsolicited,
         }
     }
 

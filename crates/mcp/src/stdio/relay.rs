@@ -1,6 +1,6 @@
 //! What the two directions of a server's traffic share: which requests are open, and what is still being recorded.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ pub enum Open {
     Deciding,
     /// The server has it.
     Sent(PendingRequest),
-    /// The client has cancelled it.
+    /// The client has cancelled it while it is being decided.
     Cancelled,
 }
 
@@ -53,6 +53,7 @@ pub struct Relay {
     pub(super) to_server: WeakSender<Vec<u8>>,
     pub(super) server_exited: Notify,
     open: Mutex<BTreeMap<Id, Open>>,
+    abandoned: Mutex<BTreeSet<Id>>,
     visibility: Mutex<Visibility>,
     /// What is being recorded.
     recording: Mutex<JoinSet<()>>,
@@ -73,6 +74,7 @@ impl Relay {
             to_server: to_server.downgrade(),
             server_exited: Notify::new(),
             open: Mutex::default(),
+            abandoned: Mutex::default(),
             visibility: Mutex::default(),
             recording: Mutex::default(),
         })
@@ -103,6 +105,12 @@ impl Relay {
     /// The open requests.
     pub(super) fn open(&self) -> MutexGuard<'_, BTreeMap<Id, Open>> {
         lock(&self.open)
+    }
+
+    /// The requests that were cancelled after the server got them. Their ids stay taken: a server may acknowledge a cancellation and send
+    /// the result as well, which must not pass as that of a new call. Lock `open` first.
+    pub(super) fn abandoned(&self) -> MutexGuard<'_, BTreeSet<Id>> {
+        lock(&self.abandoned)
     }
 
     /// The client's view of the tools.

@@ -133,6 +133,20 @@ async fn each_message_of_a_bridged_server_reaches_its_stream() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_relay_also_keeps_a_cancelled_id_after_a_late_response() {
+    let rig = Rig::start(Options::default()).await;
+    let mut relay = rig.relay_of(&["python3", upstream_script().to_str().unwrap(), "session"]);
+    relay.write(say(1, r#"{"name":"plain","how":"hang"}"#) + "\n");
+    eventually("the call runs", async || rig.upstream_saw("mcp tools/call") == 1).await;
+    relay.write(notification("notifications/cancelled", &json!({"requestId": 1})) + "\n");
+    // The server responds in order, so its late response to the first call precedes this one.
+    let next = relay.ask(&say(2, r#"{"name":"plain"}"#));
+    assert!(next.contains("hello"), "{next}");
+    let reused = relay.ask(&say(1, r#"{"name":"plain"}"#));
+    assert!(reused.contains("same id"), "{reused}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_program_gets_only_its_variables_and_reveals_no_secret() {
     let config = servers("").replace("stdio = {", "stdio = { secret_environment = { KEY = 'env.key' },");
     let rig =
