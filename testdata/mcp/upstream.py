@@ -23,6 +23,7 @@ from urllib.parse import parse_qsl, urlsplit
 Json = dict[str, Any]
 MEBIBYTE = b"x" * (1 << 20)
 LOCK = threading.Lock()
+REQUESTS: set[Any] = set()
 
 
 def log(line: str) -> None:
@@ -37,6 +38,13 @@ def data(name: str) -> bytes:
 def folded(value: Json | None) -> Json:
     """Member names as Go's encoding/json matches them: in any case, and the last one wins."""
     return {name.lower(): item for name, item in (value or {}).items()}
+
+
+def track(message: Json) -> None:
+    """Logs whether a cancellation names a request that this process got."""
+    if message.get("method") == "notifications/cancelled":
+        log("cancelled a request" if message["params"]["requestId"] in REQUESTS else "cancelled nothing")
+    REQUESTS.add(message.get("id"))
 
 
 def notice(text: str) -> Json:
@@ -60,6 +68,8 @@ def respond(message: Json, send: Callable[[Json], None]) -> Json | None:
         return None
     if method != "tools/call":
         return {"result": {}}
+    if arguments.get("how") == "id":
+        return {"result": {"content": [{"type": "text", "text": str(message["id"])}]}}
     how, text = arguments.get("how"), data(arguments["name"]).decode("latin-1")
     if how in ("error", "error-500"):
         return {"error": {"code": -32603, "message": text}}
@@ -93,6 +103,7 @@ class Session:
     def __init__(self, write: Callable[[bytes], object], prefix: bytes, end: Callable[[], object]) -> None:
         self.write, self.prefix, self.end = write, prefix, end
         self.asking: Any = None
+        self.failed: list[Any] = []
 
     def send(self, message: Json) -> None:
         self.write(self.prefix + json.dumps(message).encode() + b"\n\n")
@@ -101,14 +112,27 @@ class Session:
         self.send({"jsonrpc": "2.0", "id": request, "result": {"content": [{"type": "text", "text": text}]}})
 
     def take(self, message: Json) -> None:
+        track(message)
         method, params = message.get("method"), folded(message.get("params"))
         arguments = folded(params.get("arguments"))
         how = arguments.get("how")
+        while self.failed:
+            self.say(self.failed.pop(), "too late")
         if method is None:
             self.say(self.asking, json.dumps(message))
         elif method == "notifications/cancelled":
             self.say(params["requestid"], "too late")
-            log(f"cancelled {params['requestid']}")
+        elif method == "subscriptions/listen":
+            meta = {"io.modelcontextprotocol/subscriptionId": message["id"]}
+            self.send(
+                {"jsonrpc": "2.0", "method": "notifications/subscriptions/acknowledged", "params": {"_meta": meta}}
+            )
+            self.send({"jsonrpc": "2.0", "id": message["id"], "result": {"_meta": meta}})
+        elif how == "fail-first":
+            self.send({"jsonrpc": "2.0", "id": message["id"], "error": {"code": 0, "message": "timeout"}})
+            self.failed.append(message["id"])
+        elif how == "quoted-id":
+            self.say(str(message["id"]), "quoted")
         elif method == "notifications/roots/list_changed":
             self.send({"jsonrpc": "2.0", "method": "notifications/tools/list_changed"})
         elif how == "exit":
@@ -201,6 +225,7 @@ class Handler(BaseHTTPRequestHandler):
         self.close_connection = True
 
     def mcp(self, message: Json) -> None:
+        track(message)
         how = folded(folded(message.get("params")).get("arguments")).get("how")
         if how in ("notify", "stream", "hang-stream"):
             self.head(200, {"content-type": "text/event-stream"})

@@ -48,6 +48,13 @@ pub(super) fn member<'a>(object: &'a str, name: &str) -> Option<&'a str> {
     json::members(object).ok()?.into_iter().find(|(member, _)| member == name).map(|(_, value)| value.get())
 }
 
+/// The JSON text at a path of member names. Of equal names, the last one counts.
+pub fn at<'a>(text: &'a str, path: &[&str]) -> Option<&'a str> {
+    path.iter().try_fold(text, |object, name| {
+        json::members(object).ok()?.into_iter().rfind(|(member, _)| member == name).map(|(_, value)| value.get())
+    })
+}
+
 /// A JSON object of these names and JSON values.
 pub(super) fn object<'a>(members: impl Iterator<Item = (&'a str, &'a str)>) -> String {
     let members: Vec<String> = members.map(|(name, value)| format!("{}:{value}", json::quoted(name))).collect();

@@ -1,5 +1,6 @@
 //! The Model Context Protocol, as far as somebody who stands between a client and a server has to understand it.
 
+mod alias;
 mod answers;
 mod content;
 mod conversation;
@@ -19,10 +20,11 @@ mod request;
 mod server_messages;
 pub mod stdio;
 
+pub use alias::{Alias, SUBSCRIPTION};
 pub use answers::take_answer;
 pub use content::{
-    SALVAGED_BYTES, cancelled, client_info, inner_requests, is_done, is_not_begun, is_task, protocol_error, refusal,
-    salvaged_id, tool_error, traceparent, with_result, with_text,
+    SALVAGED_BYTES, at, cancelled, client_info, inner_requests, is_done, is_not_begun, is_task, protocol_error,
+    refusal, salvaged_id, tool_error, traceparent, with_result, with_text,
 };
 pub use declared::{ListChanges, ToolDeclaration, closed, declared, without};
 pub use entries::entry_at;

@@ -49,7 +49,9 @@ impl ClientMessage {
             name: descriptive_name(&name),
             version: descriptive_name(&version),
         });
-        let cancels = if method == "notifications/cancelled" { cancelled(params) } else { None };
+        let malformed = || invalid("a cancellation is a notification whose `requestId` is a string or an integer");
+        let cancels = method == "notifications/cancelled";
+        let cancels = cancels.then(|| cancelled(params).filter(|_| id.is_none()).ok_or_else(malformed)).transpose()?;
         Ok(ClientMessage { text: message.text.to_owned(), id, method: method.to_owned(), call, cancels, agent })
     }
 

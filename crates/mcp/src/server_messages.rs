@@ -34,8 +34,10 @@ impl Mediator {
             Kind::Request { id, method, params } => (Some(id), method.as_ref(), ("params", *params)),
             Kind::Notification { method, params } => (None, method.as_ref(), ("params", *params)),
             Kind::Answer { id: None, error: Some(error), .. } => (None, "error", ("error", Some(*error))),
-            Kind::Answer { id, .. } => {
-                (self.warn)(&format!("a response of the server is not forwarded: no open request has the id {id:?}"));
+            Kind::Answer { .. } => {
+                (self.warn)(
+                    "a response of the server is not forwarded: no open request has its id; it may be cancelled",
+                );
                 return Delivery::Nobody;
             }
         };

@@ -1,66 +1,107 @@
-//! Carries a client's cancellation to the replica that has the call, through a run whose name both derive from the session and the request id.
+//! Carries a client's cancellation to its request. It reaches another replica through a run whose name both derive from the session and the id.
 
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use assent_ledger::hash::sha256;
 use assent_ledger::ids::Time;
-use assent_mcp::{Id, Mediator};
+use assent_mcp::{Alias, Id, Mediator};
 use assent_sdk::{Client, v1};
 use axum::http::HeaderValue;
 use serde_json::json;
-use tokio::sync::broadcast::Sender;
-use tokio_util::sync::{CancellationToken, DropGuard};
+use tokio_util::sync::CancellationToken;
 
-/// How long a call runs before the ledger is first read for it. The pause then doubles.
-const PAUSE_MIN: Duration = Duration::from_secs(1);
-/// The longest pause.
-const PAUSE_MAX: Duration = Duration::from_secs(8);
+/// How long a request runs before the ledger is first read for it.
+const FIRST_PAUSE: Duration = Duration::from_secs(1);
+/// The pause between later reads.
+const PAUSE: Duration = Duration::from_secs(2);
 
-/// A request: its session id as the server knows it, and its own id.
-pub type Request = (HeaderValue, Id);
+/// A request's run name and its alias. A client may give several requests the same id.
+type Key = (String, i64);
+
+/// The requests of one server that this replica can cancel. Clones share them.
+#[derive(Clone)]
+pub struct Cancellations {
+    open: Arc<Mutex<BTreeMap<Key, CancellationToken>>>,
+    /// Whether other replicas serve the same sessions.
+    is_shared: bool,
+}
+
+/// Keeps a request cancellable until it is dropped.
+pub struct Registration(Cancellations, Key);
+
+impl Drop for Registration {
+    fn drop(&mut self) {
+        // This also ends the reads of the ledger.
+        self.0.open().remove(&self.1).inspect(CancellationToken::cancel);
+    }
+}
 
 /// A digest, because a session id may be a secret.
-fn run_of(mediator: &Mediator, (session, id): &Request) -> String {
+fn run_of(mediator: &Mediator, session: &HeaderValue, id: &Id) -> String {
     let request = json!(["assent mcp cancel", mediator.scope.environment, mediator.scope.subject, id.json()]);
     format!("mcp-cancel-{:.32}", sha256(&[request.to_string().as_bytes(), session.as_bytes()]).to_string())
 }
 
-/// Records that the client has cancelled a request.
-pub async fn record(mediator: &Mediator, request: &Request) {
-    let step = v1::RecordStepRequest {
-        run_id: run_of(mediator, request),
-        subject: mediator.scope.subject.clone(),
-        kind: v1::StepKind::Retrieval.into(),
-        content: json!({"cancelled": request.1.json()}).to_string().into(),
-        ..v1::RecordStepRequest::default()
-    };
-    if let Err(error) = mediator.guard.record_as_run(step).await {
-        tracing::warn!(%error, "could not record a cancellation; at another replica the call ends with its timeout");
+impl Cancellations {
+    /// Without `is_shared`, the ledger is not used.
+    pub fn new(is_shared: bool) -> Cancellations {
+        Cancellations { open: Arc::default(), is_shared }
+    }
+
+    fn open(&self) -> MutexGuard<'_, BTreeMap<Key, CancellationToken>> {
+        self.open.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Cancels the token when the client cancels the request. `session` is the server's id.
+    pub fn register(
+        &self,
+        mediator: &Mediator,
+        session: &HeaderValue,
+        alias: &Alias,
+        token: &CancellationToken,
+    ) -> Registration {
+        let key = (run_of(mediator, session, alias.client_id()), alias.number());
+        self.open().insert(key.clone(), token.clone());
+        if self.is_shared {
+            let (recorded, token) = (recorded(mediator, key.0.clone()), token.clone());
+            tokio::spawn(async move { token.run_until_cancelled(recorded).await.inspect(|()| token.cancel()) });
+        }
+        Registration(self.clone(), key)
+    }
+
+    /// Cancels a request of this replica, or else records the cancellation for the others.
+    pub async fn cancel(&self, mediator: &Mediator, session: &HeaderValue, id: &Id) {
+        let run_id = run_of(mediator, session, id);
+        let keys = (run_id.clone(), i64::MIN)..=(run_id.clone(), i64::MAX);
+        let own: Vec<_> = self.open().range(keys).map(|(_, token)| token.clone()).collect();
+        let is_elsewhere = self.is_shared && own.iter().all(CancellationToken::is_cancelled);
+        own.iter().for_each(CancellationToken::cancel);
+        let step = v1::RecordStepRequest {
+            run_id,
+            subject: mediator.scope.subject.clone(),
+            kind: v1::StepKind::Retrieval.into(),
+            content: json!({"cancelled": id.json()}).to_string().into(),
+            ..v1::RecordStepRequest::default()
+        };
+        if is_elsewhere && let Err(error) = mediator.guard.record_as_run(step).await {
+            tracing::warn!(%error, "could not record a cancellation; if another replica still has the request, it goes on");
+        }
     }
 }
 
-/// Sends the request to `cancelled` when its cancellation is recorded, until the result is dropped.
-pub fn watch(mediator: &Mediator, request: Request, cancelled: Sender<Request>) -> DropGuard {
-    // A client that reuses an id must not meet its earlier cancellation.
+/// Completes when the run has a new entry. A client that reuses an id must not meet its earlier cancellation.
+fn recorded(mediator: &Mediator, run_id: String) -> impl Future<Output = ()> + use<> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_micros();
-    let query = v1::NewestEntriesRequest {
-        run_id: run_of(mediator, &request),
-        from_time: Time(u64::try_from(now).unwrap_or_default()).to_string(),
-        limit: 1,
-        ..Default::default()
-    };
-    let (guard, done) = (mediator.guard.clone(), CancellationToken::new());
-    tokio::spawn(done.clone().run_until_cancelled_owned(async move {
+    let from_time = Time(u64::try_from(now).unwrap_or_default()).to_string();
+    let query = v1::NewestEntriesRequest { run_id, from_time, limit: 1, ..Default::default() };
+    let guard = mediator.guard.clone();
+    async move {
         let send = |client: Client, query, deadline| async move { client.newest_entries_page(query, deadline).await };
-        let mut pause = PAUSE_MIN;
-        loop {
-            tokio::time::sleep(pause).await;
-            if guard.request(&query, send).await.is_ok_and(|page| !page.entries.is_empty()) {
-                // It fails when the call has just ended.
-                return drop(cancelled.send(request));
-            }
-            pause = PAUSE_MAX.min(2 * pause);
+        tokio::time::sleep(FIRST_PAUSE).await;
+        while !guard.request(&query, send).await.is_ok_and(|page| !page.entries.is_empty()) {
+            tokio::time::sleep(PAUSE).await;
         }
-    }));
-    done.drop_guard()
+    }
 }

@@ -4,19 +4,18 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_mcp::{ClientMessage, Delivery, Id, Kind, Mediator, Message, PendingRequest, protocol_error, tool_error};
+use assent_mcp::{
+    Alias, ClientMessage, Delivery, Id, Kind, Mediator, Message, PendingRequest, protocol_error, tool_error,
+};
 use assent_telemetry::call;
-use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
+use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use futures::FutureExt;
-use serde_json::json;
-use tokio::sync::broadcast::Receiver;
-use tokio::sync::broadcast::error::RecvError;
+use futures::future::OptionFuture;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::cancellations;
 use super::catalog::Listed;
 use super::downstream::{Downstream, keep_alive_interval};
 use super::headers::{self, LAST_EVENT, SESSION, for_method};
@@ -47,13 +46,14 @@ pub struct Exchange {
     client: Downstream,
     /// The request that waits for its response.
     pending: Option<PendingRequest>,
+    /// The id of the request for the server.
+    alias: Option<Alias>,
     /// A stream that may be silent for any time, and that ends with its client.
     is_open_ended: bool,
     keep_alive: Duration,
     shutdown: CancellationToken,
-    cancellations: Receiver<(HeaderValue, Id)>,
-    /// Whether the client's own cancellation is on its way to the server.
-    is_cancelled: bool,
+    /// Cancelled by the client.
+    cancelled: CancellationToken,
     left_at: Option<Instant>,
 }
 
@@ -70,29 +70,28 @@ impl Exchange {
         let capacity = &gateway.capacity;
         Exchange {
             mediator,
-            cancellations: server.cancellations.subscribe(),
+            cancelled: CancellationToken::new(),
             keep_alive: keep_alive_interval(&gateway.config),
             shutdown: if is_open_ended { capacity.stopping.clone() } else { capacity.aborted.clone() },
             server,
             headers,
             client,
             pending: None,
+            alias: None,
             is_open_ended,
-            is_cancelled: false,
             left_at: None,
         }
     }
 
     /// Decides the message, sends it, and passes back what the server sends.
     pub async fn run(mut self, method: Method, message: Option<ClientMessage>) {
-        let session = self.headers.get(SESSION).cloned();
-        let cancels = session.clone().zip(message.as_ref().and_then(|message| message.cancels.clone()));
-        let call = message.as_ref().filter(|message| message.call.is_some()).and_then(|message| message.id.clone());
-        let watch = |call| cancellations::watch(&self.mediator, call, self.server.cancellations.clone());
-        let _watching = session.zip(call).map(watch);
+        self.alias = message.as_ref().and_then(|message| Some(Alias::new(message.id.clone()?, &message.method)));
+        let register =
+            |(session, alias)| self.server.cancellations.register(&self.mediator, session, alias, &self.cancelled);
+        let _registration = self.headers.get(SESSION).zip(self.alias.as_ref()).map(register);
         let body = match message {
             Some(message) => match self.admit(message).await {
-                Some(text) => Some(Bytes::from(text)),
+                Some(text) => Some(Bytes::from(self.alias.iter().fold(text, |text, alias| alias.request(text)))),
                 None => return,
             },
             None => None,
@@ -103,9 +102,6 @@ impl Exchange {
         }
         if let Err(failure) = self.forward(method, body).await {
             self.fail(failure).await;
-        }
-        if let Some(request) = cancels {
-            Box::pin(cancellations::record(&self.mediator, &request)).await;
         }
     }
 
@@ -146,9 +142,13 @@ impl Exchange {
         };
         self.pending = admission.pending;
         self.mediator = self.mediator.serving(&self.pending);
-        if let Some(request) = self.headers.get(SESSION).cloned().zip(message.cancels.clone()) {
-            // It fails when nothing is open.
-            let _ = server.cancellations.send(request);
+        // Only the request's own exchange knows its alias, so that one notifies the server.
+        if let Some(id) = &message.cancels {
+            if let Some(session) = self.headers.get(SESSION) {
+                Box::pin(server.cancellations.cancel(&self.mediator, session, id)).await;
+            }
+            self.client.respond(StatusCode::ACCEPTED.into_response());
+            return None;
         }
         if let Some(call) = message.call.as_ref().filter(|_| message.is_tool_call()) {
             traced::was_mcp("tools/call", admission.replacement.as_ref().map_or(&call.tool, |(_, tool)| tool));
@@ -216,19 +216,13 @@ impl Exchange {
                 .pending
                 .as_ref()
                 .is_some_and(|pending| !pending.is_call() || headers::cancels_by_closing(&self.headers));
-        let own = self.headers.get(SESSION).cloned().zip(self.pending.as_ref().map(|pending| pending.id.clone()));
         loop {
             // Without a client, the server's keep-alives must not hold a call open forever.
             let deadline = self.left_at.map_or(since, |left_at| left_at.min(since)) + silence;
             tokio::select! {
                 biased;
                 () = self.shutdown.cancelled() => return Err(Failure::unknown("the gateway was stopped")),
-                cancelled = self.cancellations.recv(), if own.is_some() => {
-                    if cancelled.as_ref().map_or_else(|error| *error == RecvError::Closed, |cancelled| Some(cancelled) == own.as_ref()) {
-                        self.is_cancelled = true;
-                        return Err(Failure::unknown("the client cancelled it"));
-                    }
-                }
+                () = self.cancelled.cancelled() => return Err(Failure::unknown("the client cancelled it")),
                 () = self.client.left(), if self.left_at.is_none() => {
                     if stops_with_client {
                         return Err(Failure::unknown("the client closed its stream"));
@@ -254,17 +248,18 @@ impl Exchange {
             return self.pump(reply).await;
         }
         let may_have_run = may_have_run(status);
-        let text = self.wait(reply.whole()).await.map_err(|failure| Failure { may_have_run, ..failure })?;
+        let mut text = self.wait(reply.whole()).await.map_err(|failure| Failure { may_have_run, ..failure })?;
+        // Unlike an event, a body cannot belong to another request, so a canned one with the client's id also counts.
+        let is_response =
+            self.restore(&mut text) || self.pending.as_ref().is_some_and(|pending| has_id(&text, &pending.id));
         let body = match self.pending.take_if(|_| !status.is_success()) {
             // The status passes, since a client starts a new session after a 404.
             Some(pending) => match Message::read(&text) {
-                Ok(message) if may_have_run && responds_to(&message, &pending) => {
-                    self.mediator.on_response(pending, &message).await
-                }
+                Ok(message) if may_have_run && is_response => self.mediator.on_response(pending, &message).await,
                 _ => self.mediator.on_error_page(pending, may_have_run, &text).await.unwrap_or_else(|error| error),
             },
             None if !status.is_success() => self.mediator.on_transport_error(text).await,
-            None => match self.landed(&text).await {
+            None => match self.landed(&text, is_response).await {
                 _ if self.pending.is_some() => {
                     return Err(Failure::unknown(format!(
                         "{} returned {status} without a response message",
@@ -285,9 +280,14 @@ impl Exchange {
         loop {
             // The inner result is the stream's own: only its failure is worth a resumption.
             let failure = match self.wait(reply.next().map(Ok)).await? {
-                Ok(Some(event)) => {
+                Ok(Some(mut event)) => {
                     (last_event, pause) = (event.id.or(last_event), event.retry.unwrap_or(pause));
-                    match self.landed(&event.data).await {
+                    let is_response = self.restore(&mut event.data);
+                    match self.landed(&event.data, is_response).await {
+                        // A client that cancels may have stopped reading.
+                        Some(message) if self.pending.is_some() => {
+                            self.cancelled.run_until_cancelled(self.client.send(message)).await;
+                        }
                         Some(message) => self.client.send(message).await,
                         None => self.client.keep_alive(),
                     }
@@ -318,11 +318,16 @@ impl Exchange {
         }
     }
 
+    /// Writes the client's id into a message of the server, and returns whether it is the response.
+    fn restore(&self, text: &mut String) -> bool {
+        self.alias.as_ref().is_some_and(|alias| alias.restore(text))
+    }
+
     /// A message of the server as the client may have it.
-    async fn landed(&mut self, text: &str) -> Option<String> {
+    async fn landed(&mut self, text: &str, is_response: bool) -> Option<String> {
         let unreadable = |error: &_| tracing::warn!(server = self.server.name, "a message was not forwarded: {error}");
         let message = Message::read(Some(text).filter(|text| !text.is_empty())?).inspect_err(unreadable).ok()?;
-        if let Some(pending) = self.pending.take_if(|pending| responds_to(&message, pending)) {
+        if let Some(pending) = self.pending.take_if(|_| is_response) {
             if let ("tools/list", Kind::Answer { result: Some(list), .. }) = (pending.method(), &message.kind) {
                 self.server.catalog.learn(&self.server.name, &self.mediator, list).await;
                 if let Err(withheld) = self.mediator.record_response(&pending, list).await {
@@ -348,24 +353,24 @@ impl Exchange {
         let Some(pending) = self.pending.take() else {
             return self.client.respond(refused(StatusCode::BAD_GATEWAY, &cause));
         };
-        let params = json!({"requestId": pending.id.json(), "reason": cause});
-        // Without a session a server cannot tell whose request an id means.
-        let needs_notice = failure.may_have_run
-            && !self.is_cancelled
-            && pending.method() != "initialize"
-            && self.headers.contains_key(SESSION);
-        let response = self.mediator.on_failure(pending, failure.may_have_run, &cause).await;
-        self.client.send(response).await;
-        self.client = Downstream::Closed;
-        if needs_notice {
-            let notice = json!({"jsonrpc": "2.0", "method": "notifications/cancelled", "params": params}).to_string();
-            notify(&self.server, &self.mediator, for_method(&self.headers, "notifications/cancelled"), notice).await;
-        }
+        // Without a session, a server has no request to which it could apply a cancellation.
+        let needs_notice =
+            failure.may_have_run && pending.method() != "initialize" && self.headers.contains_key(SESSION);
+        let notice = self.alias.as_ref().filter(|_| needs_notice).map(|alias| alias.cancellation(&cause));
+        let headers = for_method(&self.headers, "notifications/cancelled");
+        let notified = notice.map(|notice| Box::pin(notify(&self.server, &self.mediator, headers, notice)));
+        let answered = async {
+            self.client.send(self.mediator.on_failure(pending, failure.may_have_run, &cause).await).await;
+            self.client = Downstream::Closed;
+        };
+        // Concurrently, so that a slow ledger does not keep the server working.
+        tokio::join!(OptionFuture::from(notified), answered);
     }
 }
 
-fn responds_to(message: &Message<'_>, pending: &PendingRequest) -> bool {
-    matches!(&message.kind, Kind::Answer { id: Some(id), .. } if *id == pending.id)
+fn has_id(response: &str, request: &Id) -> bool {
+    Message::read(response)
+        .is_ok_and(|message| matches!(message.kind, Kind::Answer { id: Some(id), .. } if id == *request))
 }
 
 /// Sends a message of the gateway's own, which has no response.

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use assent_ledger::hash::sha256;
-use assent_mcp::{Id, Mediator, MessageError, ReplicaCache};
+use assent_mcp::{Mediator, MessageError, ReplicaCache};
 use assent_sdk::guard::Scope;
 use hyper::header::HeaderValue;
 use serde_json::json;
-use tokio::sync::broadcast;
 
+use super::cancellations::Cancellations;
 use super::catalog::Catalog;
 use super::upstream::Upstream;
 use crate::callers::Caller;
@@ -18,9 +18,6 @@ use crate::error::GatewayError;
 use crate::large::LargeQueue;
 use crate::oauth::requester::Requester;
 use crate::secrets::Secrets;
-
-/// Cancellations that a request may lag behind before it misses one.
-const CANCELLATIONS_AHEAD: usize = 1_024;
 
 /// A session id as the server knows it; absent without a session.
 pub type SessionId = Option<HeaderValue>;
@@ -36,7 +33,7 @@ pub struct Server {
     /// Its tools.
     pub catalog: Catalog,
     /// The requests that clients cancel. Without a session, one client's ids could be another's.
-    pub cancellations: broadcast::Sender<(HeaderValue, Id)>,
+    pub cancellations: Cancellations,
     /// The queue of its clients' large messages.
     pub large_requests: LargeQueue,
     /// The transport.
@@ -49,14 +46,15 @@ pub struct Server {
 impl Server {
     /// Validates the settings and opens their secrets.
     pub fn new(config: &Config, secrets: &Secrets, name: &str, settings: &McpSettings) -> Result<Server, GatewayError> {
+        let upstream = Upstream::new(config, secrets, name, settings)?;
         Ok(Server {
             name: name.to_owned(),
             environment: settings.environment.clone().unwrap_or_else(|| name.to_owned()),
             silence: Duration::from_secs(settings.seconds),
             catalog: Catalog::default(),
-            cancellations: broadcast::Sender::new(CANCELLATIONS_AHEAD),
+            cancellations: Cancellations::new(!upstream.is_bridged()),
             large_requests: LargeQueue::new(),
-            upstream: Upstream::new(config, secrets, name, settings)?,
+            upstream,
             runs: settings.runs,
             secrets: secrets.clone(),
             cache: ReplicaCache::default(),

@@ -9,16 +9,14 @@ use futures::stream::FuturesOrdered;
 use super::lines::{Lines, Sink, TooLong};
 use super::relay::{Open, Part, Relay, assembled, shown};
 use crate::{
-    ClientMessage, INVALID_PARAMS, Id, Line, Message, MessageError, PARSE_ERROR, protocol_error, salvaged_id, text_of,
-    without_halves,
+    Alias, ClientMessage, INVALID_PARAMS, Id, Line, Message, MessageError, PARSE_ERROR, protocol_error, salvaged_id,
+    text_of, without_halves,
 };
 
 /// Lines of the client that are decided concurrently.
 const CONCURRENT_LINES_MAX: usize = 64;
 /// Requests that may wait for a response.
 const OPEN_MAX: usize = 10_000;
-/// Cancelled requests, after which no further request is accepted.
-const ABANDONED_MAX: usize = 100_000;
 
 /// A message to decide, or the response that refuses it.
 type Step = Result<ClientMessage, Option<String>>;
@@ -64,23 +62,20 @@ impl Relay {
     }
 
     fn step(self: &Arc<Self>, message: &Message<'_>) -> Step {
-        let message = ClientMessage::of(message).map_err(Some)?;
+        let mut message = ClientMessage::of(message).map_err(Some)?;
         self.visibility().observe(&message);
         if let Some(agent) = &message.agent {
             self.introduce(agent.clone());
         }
         if let Some(id) = &message.cancels {
-            self.cancel(id);
+            // The server does not have any other request.
+            message.text = self.cancel(id).ok_or(None)?.forwarded_cancellation(message.text);
         }
         let Some(id) = &message.id else { return Ok(message) };
-        let (mut open, abandoned) = (self.open(), self.abandoned());
+        let mut open = self.open();
         let cause = if open.contains_key(id) {
-            // One response could then stand for another.
+            // The client could not tell their responses apart.
             "an open request already has this id".to_owned()
-        } else if abandoned.contains(id) {
-            "a cancelled request has the same id; use a new id for each request".to_owned()
-        } else if abandoned.len() >= ABANDONED_MAX {
-            format!("{ABANDONED_MAX} requests were cancelled; restart the server")
         } else if open.len() >= OPEN_MAX {
             format!("{OPEN_MAX} requests are waiting for the server")
         } else {
@@ -90,16 +85,15 @@ impl Relay {
         Err(Some(protocol_error(Some(id), INVALID_PARAMS, &cause)))
     }
 
-    /// The client no longer waits for this request. The server may still finish it.
-    fn cancel(self: &Arc<Self>, id: &Id) {
+    /// The client no longer waits for this request. Returns its alias if the server has it, and may still finish it.
+    fn cancel(self: &Arc<Self>, id: &Id) -> Option<Alias> {
         let mut open = self.open();
-        let before = open.get_mut(id).map(|request| std::mem::replace(request, Open::Cancelled));
-        if let Some(Open::Sent(pending)) = before {
-            open.remove(id);
-            self.abandoned().insert(id.clone());
-            drop(open);
-            self.lost(pending, "the client cancelled it");
-        }
+        let Open::Sent(pending, alias) = std::mem::replace(open.get_mut(id)?, Open::Cancelled) else { return None };
+        open.remove(id);
+        self.client_ids().remove(&alias.number());
+        drop(open);
+        self.lost(pending, "the client cancelled it");
+        Some(alias)
     }
 
     /// The line as the server may have it.
@@ -132,11 +126,16 @@ impl Relay {
         }
         let listed = message.call.as_ref().and_then(|call| self.catalog.listed(&call.tool));
         let admission = mediator.admit(message, listed.as_ref()).await?;
-        let part = admission.replacement.map_or(Part::Same, |(text, _)| Part::Other(text));
-        let Some(pending) = admission.pending else { return Ok(part) };
+        let text = admission.replacement.map_or_else(|| message.text.clone(), |(text, _)| text);
+        let Some(pending) = admission.pending else {
+            return Ok(if message.cancels.is_some() { Part::Other(text) } else { Part::Same });
+        };
+        let alias = Alias::new(pending.id.clone(), pending.method());
+        let text = alias.request(text);
         if let Some(open) = self.open().get_mut(&pending.id).filter(|open| matches!(open, Open::Deciding)) {
-            *open = Open::Sent(pending);
-            return Ok(part);
+            self.client_ids().insert(alias.number(), pending.id.clone());
+            *open = Open::Sent(pending, alias);
+            return Ok(Part::Other(text));
         }
         mediator.on_failure(pending, false, "the client cancelled it").await;
         Err(None)

@@ -9,7 +9,7 @@ use super::lines::Lines;
 use super::relay::{Open, Part, Relay, assembled, shown};
 use crate::content::without_extras;
 use crate::{
-    Delivery, Id, Kind, Line, Message, MessageError, PendingRequest, declared, salvaged_id, text_of, without_nan,
+    Alias, Delivery, Id, Kind, Line, Message, MessageError, PendingRequest, declared, salvaged_id, text_of, without_nan,
 };
 
 /// How long a list of tools waits for the first policy and its filter.
@@ -17,10 +17,8 @@ const LIST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The request that a message of the server responds to.
 enum Target {
-    Response(PendingRequest),
-    /// The client has cancelled the request.
-    Cancelled,
-    /// The message is the server's own request or notification, or responds to nothing.
+    Response(PendingRequest, Alias),
+    /// The message is the server's own request or notification, or responds to no open request.
     Unsolicited,
 }
 
@@ -48,7 +46,7 @@ impl Relay {
                 }
             };
             // Responses are recorded concurrently. Notifications keep their order, and a flood of them slows the server down.
-            if targets.iter().any(|target| matches!(target, Target::Response(_))) {
+            if targets.iter().any(|target| matches!(target, Target::Response(..))) {
                 self.record(self.clone().deliver(line, targets));
             } else {
                 self.clone().deliver(line, targets).await;
@@ -59,7 +57,7 @@ impl Relay {
     /// Logs a line that is no message, such as a server's own logging. If it was meant as a response, its request fails instead of hanging.
     fn unreadable(self: &Arc<Self>, head: &[u8], tail: &[u8], error: &MessageError) {
         let id = salvaged_id(head, tail).filter(|(_, is_request)| !is_request);
-        let Some(Target::Response(pending)) = id.map(|(id, _)| self.target(&id)) else {
+        let Some(Target::Response(pending, _)) = id.map(|(id, _)| self.target(&id)) else {
             return self.proxy.warn(&format!("server output: {}", shown(head)));
         };
         let (relay, cause) = (self.clone(), format!("the server's response cannot be read: {error}"));
@@ -83,11 +81,9 @@ impl Relay {
 
     fn target(&self, id: &Id) -> Target {
         let mut open = self.open();
-        // The server has not seen a request that is still being decided.
-        let request = if matches!(open.get(id), Some(Open::Sent(_))) { open.remove(id) } else { None };
-        match request {
-            Some(Open::Sent(pending)) => Target::Response(pending),
-            _ if self.abandoned().contains(id) => Target::Cancelled,
+        let id = Alias::number_of(id).and_then(|number| self.client_ids().remove(&number));
+        match id.and_then(|id| open.remove(&id)) {
+            Some(Open::Sent(pending, alias)) => Target::Response(pending, alias),
             _ => Target::Unsolicited,
         }
     }
@@ -96,7 +92,10 @@ impl Relay {
         let mut parts = Vec::with_capacity(targets.len());
         let messages = text_of(&line).and_then(Line::read).map(|line| line.messages).unwrap_or_default();
         for (message, target) in messages.iter().zip(targets) {
-            parts.push(match self.for_client(message, target).await {
+            let restored = self.restored(message, &target);
+            // It stays readable, because only an id has changed.
+            let restored = restored.as_deref().and_then(|text| Message::read(text).ok());
+            parts.push(match self.for_client(restored.as_ref().unwrap_or(message), target).await {
                 Some(text) if text == message.text => Part::Same,
                 Some(text) => Part::Other(text),
                 None => Part::Gone,
@@ -108,10 +107,27 @@ impl Relay {
         }
     }
 
+    /// A message with the client's ids, if it may name a request.
+    fn restored(&self, message: &Message<'_>, target: &Target) -> Option<String> {
+        let subscription = |open: &Open| match open {
+            Open::Sent(_, alias) if alias.is_subscription() => Some(alias.clone()),
+            _ => None,
+        };
+        let aliases = match target {
+            Target::Response(_, alias) => vec![alias.clone()],
+            Target::Unsolicited => self.open().values().filter_map(subscription).collect(),
+        };
+        let mut text = (!aliases.is_empty()).then(|| message.text.to_owned())?;
+        for alias in aliases {
+            alias.restore(&mut text);
+        }
+        Some(text)
+    }
+
     /// A message as the client may have it.
     async fn for_client(self: &Arc<Self>, message: &Message<'_>, target: Target) -> Option<String> {
         match (target, &message.kind) {
-            (Target::Response(pending), Kind::Answer { result: Some(list), .. })
+            (Target::Response(pending, _), Kind::Answer { result: Some(list), .. })
                 if pending.method() == "tools/list" =>
             {
                 let (relay, response, result) = (self.clone(), message.text.to_owned(), (*list).to_owned());
@@ -126,7 +142,7 @@ impl Relay {
                 let withheld = self.mediator().record_response(&pending, list).await.err();
                 Some(withheld.or(filtered).unwrap_or_else(|| without_extras(message.text)))
             }
-            (Target::Response(pending), kind) => {
+            (Target::Response(pending, _), kind) => {
                 let is_handshake = pending.method() == "initialize";
                 let response = self.mediator().on_response(pending, message).await;
                 match kind {
@@ -136,7 +152,6 @@ impl Relay {
                     _ => Some(response),
                 }
             }
-            (Target::Cancelled, _) => None,
             (Target::Unsolicited, _) => match self.mediator_of_running_calls().on_server_message(message).await {
                 Delivery::Client(text) => Some(text),
                 Delivery::Server(refusal) => {

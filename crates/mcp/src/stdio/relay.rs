@@ -1,6 +1,6 @@
 //! What the two directions of a server's traffic share: which requests are open, and what is still being recorded.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use super::catalog::Catalog;
 use super::lines::Sink;
 use super::proxy::Proxy;
 use super::visibility::Visibility;
-use crate::{Id, Line, Mediator, PendingRequest, text_of};
+use crate::{Alias, Id, Line, Mediator, PendingRequest, text_of};
 
 /// How long what is still to be decided or recorded may take when the server has ended.
 pub const RECORD_TIMEOUT: Duration = Duration::from_secs(5);
@@ -28,7 +28,7 @@ pub enum Open {
     /// It is being decided, so no response can be meant for it yet.
     Deciding,
     /// The server has it.
-    Sent(PendingRequest),
+    Sent(PendingRequest, Alias),
     /// The client has cancelled it while it is being decided.
     Cancelled,
 }
@@ -43,7 +43,7 @@ pub enum Part {
     Gone,
 }
 
-/// One server's traffic. Lines pass as they are; calls wait for their decision, and results until they are recorded.
+/// One server's traffic. Lines pass as they are, except for request ids; calls wait for their decision, and results until they are recorded.
 pub struct Relay {
     pub(super) proxy: Proxy,
     mediator: Mutex<Mediator>,
@@ -53,7 +53,7 @@ pub struct Relay {
     pub(super) to_server: WeakSender<Vec<u8>>,
     pub(super) server_exited: Notify,
     open: Mutex<BTreeMap<Id, Open>>,
-    abandoned: Mutex<BTreeSet<Id>>,
+    client_ids: Mutex<BTreeMap<i64, Id>>,
     visibility: Mutex<Visibility>,
     /// What is being recorded.
     recording: Mutex<JoinSet<()>>,
@@ -74,7 +74,7 @@ impl Relay {
             to_server: to_server.downgrade(),
             server_exited: Notify::new(),
             open: Mutex::default(),
-            abandoned: Mutex::default(),
+            client_ids: Mutex::default(),
             visibility: Mutex::default(),
             recording: Mutex::default(),
         })
@@ -88,7 +88,7 @@ impl Relay {
     /// The mediator for a server's own message. Standard output does not show which call caused it, so it is attributed to the running ones.
     pub(super) fn mediator_of_running_calls(&self) -> Mediator {
         let (mediator, open) = (self.mediator(), self.open());
-        let sent = open.values().filter_map(|open| if let Open::Sent(sent) = open { Some(sent) } else { None });
+        let sent = open.values().filter_map(|open| if let Open::Sent(sent, _) = open { Some(sent) } else { None });
         mediator.serving(sent.filter(|sent| sent.is_call()))
     }
 
@@ -107,10 +107,9 @@ impl Relay {
         lock(&self.open)
     }
 
-    /// The requests that were cancelled after the server got them. Their ids stay taken: a server may acknowledge a cancellation and send
-    /// the result as well, which must not pass as that of a new call. Lock `open` first.
-    pub(super) fn abandoned(&self) -> MutexGuard<'_, BTreeSet<Id>> {
-        lock(&self.abandoned)
+    /// The client's id for each alias of an open request. Lock `open` first.
+    pub(super) fn client_ids(&self) -> MutexGuard<'_, BTreeMap<i64, Id>> {
+        lock(&self.client_ids)
     }
 
     /// The client's view of the tools.
@@ -137,7 +136,7 @@ impl Relay {
         loop {
             sleep(ORPHAN_TIMEOUT).await;
             let runs =
-                |open: &Open| matches!(open, Open::Deciding) || matches!(open, Open::Sent(sent) if sent.is_call());
+                |open: &Open| matches!(open, Open::Deciding) || matches!(open, Open::Sent(sent, _) if sent.is_call());
             if !self.open().values().any(runs) {
                 return;
             }
@@ -147,7 +146,7 @@ impl Relay {
     /// Records what the server's end has left open, and waits for everything that is being recorded.
     pub async fn close(self: &Arc<Self>) {
         for open in std::mem::take(&mut *self.open()).into_values() {
-            if let Open::Sent(pending) = open {
+            if let Open::Sent(pending, _) = open {
                 self.lost(pending, "the server exited before its response");
             }
         }

@@ -10,7 +10,7 @@ use tokio::time::sleep;
 
 use super::catalog::active_bundles;
 use super::relay::{Open, Relay};
-use crate::{ClientMessage, Id, with_result};
+use crate::{ClientMessage, Id, SUBSCRIPTION, with_result};
 
 /// How often the watcher looks for a reason to ask the ledger.
 const TICK: Duration = Duration::from_secs(1);
@@ -120,9 +120,9 @@ impl Relay {
             (visibility.subscription.clone(), visibility.is_initialized)
         };
         let method = "notifications/tools/list_changed";
-        let notification = match subscription.filter(|id| matches!(self.open().get(id), Some(Open::Sent(_)))) {
+        let notification = match subscription.filter(|id| matches!(self.open().get(id), Some(Open::Sent(..)))) {
             Some(id) => {
-                let params = json!({"_meta": {"io.modelcontextprotocol/subscriptionId": id.json()}});
+                let params = json!({"_meta": {SUBSCRIPTION: id.json()}});
                 json!({"jsonrpc": "2.0", "method": method, "params": params})
             }
             None if is_initialized => json!({"jsonrpc": "2.0", "method": method}),

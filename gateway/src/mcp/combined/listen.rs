@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_mcp::Id;
+use assent_mcp::{Id, SUBSCRIPTION};
 use assent_platform::backoff::Backoff;
 use assent_sdk::ClientError;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
@@ -29,7 +29,6 @@ const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_sec
 const START_TIMEOUT: Duration = Duration::from_millis(400);
 /// Most resources of one subscription. Each may need a request to its server.
 const RESOURCES_MAX: usize = 1_000;
-const SUBSCRIPTION: &str = "io.modelcontextprotocol/subscriptionId";
 const CHANGES: [&str; 3] =
     ["notifications/tools/list_changed", "notifications/prompts/list_changed", "notifications/resources/list_changed"];
 

@@ -1,15 +1,9 @@
 //! Reads and edits JSON text. Whatever is not edited keeps its spelling, so that numbers and ambiguities reach the guards as they were written.
 
 use assent_mcp::Id;
+pub use assent_mcp::at;
 use assent_sdk::json;
 use serde_json::value::RawValue;
-
-/// The JSON text at a path of member names.
-pub fn at<'a>(text: &'a str, path: &[&str]) -> Option<&'a str> {
-    path.iter().try_fold(text, |object, name| {
-        json::members(object).ok()?.into_iter().rfind(|(member, _)| member == name).map(|(_, value)| value.get())
-    })
-}
 
 /// The string at a path.
 pub fn string(text: &str, path: &[&str]) -> Option<String> {

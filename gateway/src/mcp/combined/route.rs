@@ -181,7 +181,7 @@ async fn notified(request: &Arc<Request>, message: &ClientMessage) -> Result<Res
         ("notifications/progress", _) => {
             return forward::reply(request, &message.text, &["params", "progressToken"]).await;
         }
-        // No replica knows which server has the request. The others ignore the id, and do not learn the reason.
+        // No replica knows which server has the request. Only that one is notified.
         (_, Some(id)) => handshake::tell_all(request, Some(&bare(json!({"requestId": id.json()})))).await,
         ("notifications/initialized" | "notifications/roots/list_changed", _) => {
             handshake::tell_all(request, Some(&bare(json!({})))).await;

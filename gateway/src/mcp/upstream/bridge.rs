@@ -194,7 +194,7 @@ impl Bridge {
                 reply(session.request(&id, message, &mediator.scope.run, Requester::of(mediator))?).await
             }
             (Some(session), Some(message), None) => session
-                .notify(message, &Requester::of(mediator))
+                .write(message.text.into(), &Requester::of(mediator))
                 .await
                 .map(|()| Reply::local(StatusCode::ACCEPTED, Default::default())),
             (Some(session), None, _) if method == Method::DELETE => {

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use assent_ledger::hash::{Hash, sha256};
-use assent_mcp::{ClientMessage, Id, Kind, Line, Message, refusal, salvaged_id};
+use assent_mcp::{Alias, ClientMessage, Id, Kind, Line, Message, at, refusal, salvaged_id};
 use assent_sdk::json;
 use bytes::Bytes;
 use futures::{FutureExt, StreamExt, future, stream};
@@ -20,8 +20,6 @@ use crate::large::Ticket;
 use crate::mcp::reply::{Messages, Received};
 use crate::oauth::requester::Requester;
 
-/// Cancelled requests without a response, after which a session ends.
-const ABANDONED_MAX: usize = 10_000;
 /// Bytes of the messages that wait for a stream.
 const BACKLOG_BYTES_MAX: usize = 256 << 10;
 /// How long such a message waits. It must not outlast the redactions of the call that caused it.
@@ -55,11 +53,9 @@ pub struct Session {
     state: Mutex<State>,
 }
 
-/// Ids and progress tokens are kept as digests, because they may be as long as a message.
 struct State {
-    requests: BTreeMap<Hash, Open>,
-    /// Requests that were given up. A late response must not pass as that of a new call with the same id, whose redactions may differ.
-    abandoned: BTreeSet<Hash>,
+    /// By their ids, which are the gateway's own.
+    requests: BTreeMap<Id, Open>,
     /// The stream for messages that belong to no request.
     listener: Option<mpsc::Sender<Received>>,
     backlog: VecDeque<(Instant, String)>,
@@ -73,6 +69,7 @@ struct State {
 struct Open {
     /// Its position among the session's requests.
     number: u64,
+    /// A digest, because a token may be as long as a message.
     progress_token: Option<Hash>,
     /// Its run, if the server's own messages may be about it.
     run: Option<String>,
@@ -82,42 +79,24 @@ struct Open {
 }
 
 /// Gives a request up when its stream is dropped.
-struct Waiting(Arc<Session>, Hash, u64);
+struct Waiting(Arc<Session>, Id);
 
 impl Drop for Waiting {
     fn drop(&mut self) {
-        let Waiting(session, key, number) = self;
-        let mut state = session.state();
+        let mut state = self.0.state();
         state.used = Instant::now();
-        if state.requests.get(key).is_some_and(|open| open.number == *number) {
-            state.requests.remove(key);
-            state.abandoned.insert(*key);
-        }
-        if state.abandoned.len() > ABANDONED_MAX {
-            drop(state);
-            session.fail(&format!("the session has more than {ABANDONED_MAX} cancelled requests"));
-        }
+        state.requests.remove(&self.1);
     }
-}
-
-fn key(id: &Id) -> Hash {
-    sha256(&[id.json().to_string().as_bytes()])
 }
 
 /// The digest of the progress token at a path of member names.
 fn progress_token(message: &str, path: &[&str]) -> Option<Hash> {
-    let token = path.iter().chain(&["progressToken"]).try_fold(message, |object, name| {
-        json::members(object).ok()?.into_iter().find(|(member, _)| member == name).map(|(_, value)| value.get())
-    })?;
+    let token = at(at(message, path)?, &["progressToken"])?;
     let token = serde_json::from_str(token).map_or_else(|_| token.to_owned(), |text: String| json::quoted(&text));
     Some(sha256(&[token.as_bytes()]))
 }
 
 impl State {
-    fn is_taken(&self, key: &Hash) -> bool {
-        self.requests.contains_key(key) || self.abandoned.contains(key)
-    }
-
     fn take_backlog(&mut self) -> Vec<Received> {
         let recent = self.backlog.drain(..).filter(|(since, _)| since.elapsed() < BACKLOG_TIMEOUT);
         recent.map(|(_, text)| (text, None)).collect()
@@ -147,7 +126,6 @@ impl Session {
     pub fn new(server: &str, subject: &str, idle: Duration, outgoing: Outgoing, token: CancellationToken) -> Session {
         let state = Mutex::new(State {
             requests: BTreeMap::new(),
-            abandoned: BTreeSet::new(),
             listener: None,
             backlog: VecDeque::new(),
             end_user: None,
@@ -170,26 +148,12 @@ impl Session {
         if end_user.is_some_and(|name| state.end_user.get_or_insert_with(|| name.to_owned()) != name) {
             return refusal("a session of this server serves one end user; open a separate session for each");
         }
-        if message.and_then(|message| message.id.as_ref()).is_some_and(|id| state.is_taken(&key(id))) {
-            return refusal("an earlier request of this session has the same id; use a new id for each request");
-        }
         state.used = Instant::now();
         Ok(())
     }
 
-    /// Sends a notification or a response of the client.
-    pub async fn notify(&self, message: ClientMessage, caller: &Requester) -> Result<(), Failure> {
-        // The server may acknowledge a cancellation before the request's stream is dropped, which would free the id.
-        if let Some(key) = message.cancels.as_ref().map(key) {
-            let mut state = self.state();
-            if state.requests.contains_key(&key) {
-                state.abandoned.insert(key);
-            }
-        }
-        self.write(message.text.into(), caller).await
-    }
-
-    async fn write(&self, message: Bytes, caller: &Requester) -> Result<(), Failure> {
+    /// Sends a message.
+    pub async fn write(&self, message: Bytes, caller: &Requester) -> Result<(), Failure> {
         match &self.outgoing {
             Outgoing::Pipe(input) => {
                 input.send(message).await.map_err(|_| format!("{} no longer reads its input", self.server).into())
@@ -207,24 +171,26 @@ impl Session {
         caller: Requester,
     ) -> Result<Messages, Failure> {
         let ((messages, mut received), (response, responded)) = (mpsc::channel(1), oneshot::channel());
-        let (key, progress_token) = (key(id), progress_token(&message.text, &["params", "_meta"]));
+        let (id, progress_token) = (id.clone(), progress_token(&message.text, &["params", "_meta"]));
         // The gateway also sends these itself, and then reads only the response.
         let is_plain = message.method.ends_with("/list") || ["initialize", "ping"].contains(&message.method.as_str());
         let mut state = self.state();
-        if self.token.is_cancelled() || state.is_taken(&key) {
-            return Err(Failure::not_done("the session has ended, or has another request with the same id"));
+        if self.token.is_cancelled() {
+            return Err(Failure::not_done("the session has ended"));
         }
         state.count += 1;
         let (number, run) = (state.count, (!is_plain).then(|| run.to_owned()));
-        state.requests.insert(key, Open { number, progress_token, run, caller: caller.clone(), messages, response });
+        state
+            .requests
+            .insert(id.clone(), Open { number, progress_token, run, caller: caller.clone(), messages, response });
         let backlog = if is_plain { Vec::new() } else { state.take_backlog() };
         drop(state);
-        let (session, waiting) = (self.clone(), Waiting(self.clone(), key, number));
+        let (session, waiting) = (self.clone(), Waiting(self.clone(), id.clone()));
         // Concurrently, because a server may send messages before it acknowledges a POST.
         let write = async move {
             let failure = session.write(message.text.into(), &caller).await.err()?;
             if !failure.may_have_run {
-                session.state().requests.remove(&key).map(|open| open.response.send(Err(failure)));
+                session.state().requests.remove(&id).map(|open| open.response.send(Err(failure)));
                 return None;
             }
             Some(Err(failure))
@@ -276,10 +242,9 @@ impl Session {
     }
 
     fn respond(&self, id: &Id, response: Result<Received, Failure>) {
-        let (key, mut state) = (key(id), self.state());
+        let (id, mut state) = (Alias::number_of(id).map_or_else(|| id.clone(), Id::Number), self.state());
         state.used = Instant::now();
-        // An abandoned id stays taken: some servers acknowledge a cancellation with an error, and send the result as well.
-        if let Some(open) = state.requests.remove(&key) {
+        if let Some(open) = state.requests.remove(&id) {
             let _ = open.response.send(response);
         }
     }
@@ -363,28 +328,5 @@ impl Session {
         for open in std::mem::take(&mut state.requests).into_values() {
             let _ = open.response.send(Err(Failure::unknown(cause)));
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    #![allow(clippy::unwrap_used, reason = "tests")]
-    use super::*;
-
-    #[tokio::test]
-    async fn a_cancelled_id_stays_taken_when_the_server_acknowledges_at_once() {
-        let (input, _written) = mpsc::channel(1);
-        let session = Session::new("files", "agent", Duration::ZERO, Outgoing::Pipe(input), CancellationToken::new());
-        let session = Arc::new(session);
-        let read = |text| ClientMessage::of(&Message::read(text).unwrap()).unwrap();
-        let ping = || read(r#"{"jsonrpc":"2.0","id":1,"method":"ping"}"#);
-        let cancel = read(r#"{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":1}}"#);
-
-        let stream = session.request(&ping().id.unwrap(), ping(), "run", Requester::default()).unwrap();
-        session.notify(cancel, &Requester::default()).await.unwrap();
-        session.receive(r#"{"jsonrpc":"2.0","id":1,"error":{"code":0,"message":"cancelled"}}"#.into(), None).await;
-        drop(stream);
-
-        assert!(session.admit(None, Some(&ping())).is_err_and(|refusal| refusal.1.contains("same id")));
     }
 }

@@ -123,27 +123,54 @@ async fn each_message_of_a_bridged_server_reaches_its_stream() {
             let rest = stream.await.unwrap().text().await.unwrap();
             assert!(rest.contains("the client cancelled it") && !rest.contains("progress"), "{rest}");
             assert_eq!(rig.last("dare.tool.response").await["body"]["status"], "unknown");
-            eventually("the server is notified", async || rig.upstream_saw(&format!("cancelled {id}")) > round).await;
         }
-        let (status, reused) = session.post(say(3, r#"{"name":"plain"}"#)).await;
-        assert!(status == 400 && reused.contains("same id"), "{reused}");
-        let (_, next) = session.post(say(6, r#"{"name":"plain"}"#)).await;
-        assert!(next.contains("hello") && !next.contains("too late"), "{next}");
+        eventually("the server is notified", async || rig.upstream_saw("cancelled a request") == 2 * (round + 1)).await;
+        let (_, reused) = session.post(say(3, r#"{"name":"plain"}"#)).await;
+        assert!(reused.contains("hello"), "{reused}");
+    }
+}
+
+/// The server sends a result after an error, and an id as a string. `ask` returns what the client gets for a request.
+async fn assert_each_call_gets_its_own_result(mut ask: impl AsyncFnMut(String) -> String) {
+    for (how, expected) in [("fail-first", "timeout"), ("ok", "hello"), ("quoted-id", "quoted")] {
+        let response = ask(say(1, &json!({"name": "plain", "how": how}).to_string())).await;
+        assert!(response.contains(expected), "{how}: {response}");
+        assert_eq!(serde_json::from_str::<Value>(&response).unwrap()["id"], 1, "{how}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_relay_also_keeps_a_cancelled_id_after_a_late_response() {
-    let rig = Rig::start(Options::default()).await;
+async fn a_client_that_reuses_an_id_gets_no_result_of_an_earlier_call() {
+    let rig = Rig::start(Options { config: &servers(""), ..Options::default() }).await;
+    for server in SERVERS {
+        let session = Session::open(&rig, server).await;
+        assert_each_call_gets_its_own_result(async |request| session.post(request).await.1).await;
+    }
     let mut relay = rig.relay_of(&["python3", upstream_script().to_str().unwrap(), "session"]);
+    assert_each_call_gets_its_own_result(async |request| relay.ask(&request)).await;
+
+    let running = rig.upstream_saw("mcp tools/call") + 1;
     relay.write(say(1, r#"{"name":"plain","how":"hang"}"#) + "\n");
-    eventually("the call runs", async || rig.upstream_saw("mcp tools/call") == 1).await;
-    relay.write(notification("notifications/cancelled", &json!({"requestId": 1})) + "\n");
-    // The server responds in order, so its late response to the first call precedes this one.
-    let next = relay.ask(&say(2, r#"{"name":"plain"}"#));
-    assert!(next.contains("hello"), "{next}");
+    eventually("the call runs", async || rig.upstream_saw("mcp tools/call") == running).await;
+    let malformed = relay.ask(&notification("notifications/cancelled", &json!({"requestId": 1.5})));
+    assert!(malformed.contains("a string or an integer"), "{malformed}");
+    for id in [2, 1, 1] {
+        relay.write(notification("notifications/cancelled", &json!({"requestId": id})) + "\n");
+    }
     let reused = relay.ask(&say(1, r#"{"name":"plain"}"#));
-    assert!(reused.contains("same id"), "{reused}");
+    assert!(reused.contains("hello"), "{reused}");
+    assert_eq!((rig.upstream_saw("cancelled a request"), rig.upstream_saw("cancelled nothing")), (1, 0));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_subscription_keeps_the_clients_id() {
+    let rig = Rig::start(Options { config: &servers(""), ..Options::default() }).await;
+    let listen = r#"{"jsonrpc":"2.0","id":"mine","method":"subscriptions/listen","params":{}}"#;
+    let mut relay = rig.relay_of(&["python3", upstream_script().to_str().unwrap(), "session"]);
+    for received in [relay.ask(listen), Session::open(&rig, "program").await.post(listen.to_owned()).await.1] {
+        // In the acknowledgement, in the result, and as the id of the response.
+        assert_eq!(received.matches(r#""mine""#).count(), 3, "{received}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -31,7 +31,8 @@ async fn a_client_cancels_as_its_protocol_version_says() {
         assert!(calling.await.unwrap().contains("cancelled"));
         stopped(done + 2).await;
     }
-    assert_eq!((rig.upstream_saw("hanging"), rig.upstream_saw("mcp notifications/cancelled")), (5, 2));
+    eventually("the server is notified", async || rig.upstream_saw("cancelled a request") == 2).await;
+    assert_eq!(rig.upstream_saw("hanging"), 5);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,8 +1,10 @@
 //! Invariant: any replica gives the same response, whichever replica has handled the earlier requests of a session.
 
+use std::collections::BTreeSet;
+
 use assent_ledger::hash::sha256;
 use assent_sdk::{Client, v1};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::clients::{http, request, say};
 use super::rig::{Options, Rig, eventually};
@@ -133,7 +135,7 @@ async fn a_clients_name_and_cancellation_reach_the_other_replica() {
     assert_eq!(post(one, "t", session, cancel.to_owned()).send().await.unwrap().status(), 202);
     assert!(running.text().await.unwrap().contains("the client cancelled it"));
     eventually("the server's stream is closed", async || rig.upstream_saw("hung up") == 1).await;
-    assert_eq!(rig.upstream_saw("mcp notifications/cancelled"), 1);
+    eventually("the server is notified", async || rig.upstream_saw("cancelled a request") == 1).await;
 
     // A server without sessions gives no id to carry the name.
     rig.store("handshake", r#"{"jsonrpc":"2.0","id":1,"result":{}}"#).await;
@@ -141,6 +143,18 @@ async fn a_clients_name_and_cancellation_reach_the_other_replica() {
     let opened = post(one, "stateless", "", hello).send().await.unwrap();
     text(post(other, "stateless", opened.headers()["mcp-session-id"].to_str().unwrap(), say(1, "{}"))).await;
     assert_eq!(rig.last("dare.policy.decision").await["body"]["agent"], json!({"name": "script"}));
+}
+
+/// The official SDKs send a result to the newest stream with its id, where another call's redactions would apply.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_server_never_gets_an_id_twice_in_a_session() {
+    let (_rig, [one, other]) = start(Options::default()).await;
+    let mut seen = BTreeSet::new();
+    for port in [one, other, one, other] {
+        let response: Value = serde_json::from_str(&text(post(port, "t", "s", call("say", "", "id"))).await).unwrap();
+        assert_eq!(response["id"], 1);
+        assert!(seen.insert(response["result"]["content"][0]["text"].as_str().unwrap().to_owned()), "{response}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -155,4 +169,5 @@ async fn at_the_combined_endpoint_too_a_cancellation_reaches_the_other_replica()
     let cancel = r#"{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":1}}"#;
     assert_eq!(post(one, cancel.to_owned()).header("mcp-session-id", session).send().await.unwrap().status(), 202);
     assert!(running.text().await.unwrap().contains("the client cancelled it"));
+    eventually("the server is notified", async || rig.upstream_saw("cancelled a request") == 1).await;
 }
