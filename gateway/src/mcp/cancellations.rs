@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use assent_ledger::entry::EntryView;
 use assent_ledger::hash::sha256;
 use assent_ledger::ids::Time;
 use assent_mcp::{Alias, Id, Mediator};
-use assent_sdk::{Client, v1};
+use assent_sdk::{Client, ClientError, v1};
 use axum::http::HeaderValue;
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
@@ -16,8 +17,10 @@ use tokio_util::sync::CancellationToken;
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
 /// The pause between later reads.
 const PAUSE: Duration = Duration::from_secs(2);
+/// How often a session can cancel one id through the ledger. A run is opened only once, so each time has its own.
+const REPEATS_MAX: usize = 100;
 
-/// A request's run name and its alias. A client may give several requests the same id.
+/// The start of a request's run names, and its alias. A client may give several requests the same id.
 type Key = (String, i64);
 
 /// The requests of one server that this replica can cancel. Clones share them.
@@ -78,30 +81,47 @@ impl Cancellations {
         let own: Vec<_> = self.open().range(keys).map(|(_, token)| token.clone()).collect();
         let is_elsewhere = self.is_shared && own.iter().all(CancellationToken::is_cancelled);
         own.iter().for_each(CancellationToken::cancel);
-        let step = v1::RecordStepRequest {
-            run_id,
-            subject: mediator.scope.subject.clone(),
-            kind: v1::StepKind::Retrieval.into(),
-            content: json!({"cancelled": id.json()}).to_string().into(),
-            ..v1::RecordStepRequest::default()
-        };
-        if is_elsewhere && let Err(error) = mediator.guard.record_as_run(step).await {
+        if is_elsewhere && let Err(error) = record(mediator, &run_id, id).await {
             tracing::warn!(%error, "could not record a cancellation; if another replica still has the request, it goes on");
         }
     }
 }
 
-/// Completes when the run has a new entry. A client that reuses an id must not meet its earlier cancellation.
-fn recorded(mediator: &Mediator, run_id: String) -> impl Future<Output = ()> + use<> {
+/// Records a cancellation in the first unused run.
+async fn record(mediator: &Mediator, run: &str, id: &Id) -> Result<u64, ClientError> {
+    let mut repeat = 0;
+    loop {
+        let step = v1::RecordStepRequest {
+            run_id: format!("{run}-{repeat}"),
+            subject: mediator.scope.subject.clone(),
+            kind: v1::StepKind::Retrieval.into(),
+            content: json!({"cancelled": id.json()}).to_string().into(),
+            ..v1::RecordStepRequest::default()
+        };
+        repeat += 1;
+        match mediator.guard.record_as_run(step).await {
+            Err(ClientError::Refused { code, .. }) if code == "RUN_EXISTS" && repeat < REPEATS_MAX => {}
+            recorded => return recorded,
+        }
+    }
+}
+
+/// Completes when one of the runs has a new entry. A client that reuses an id must not meet its earlier cancellation.
+fn recorded(mediator: &Mediator, run: String) -> impl Future<Output = ()> + use<> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_micros();
-    let from_time = Time(u64::try_from(now).unwrap_or_default()).to_string();
-    let query = v1::NewestEntriesRequest { run_id, from_time, limit: 1, ..Default::default() };
-    let guard = mediator.guard.clone();
+    let (started, guard) = (Time(u64::try_from(now).unwrap_or_default()), mediator.guard.clone());
     async move {
         let send = |client: Client, query, deadline| async move { client.newest_entries_page(query, deadline).await };
+        let mut repeat = 0;
         tokio::time::sleep(FIRST_PAUSE).await;
-        while !guard.request(&query, send).await.is_ok_and(|page| !page.entries.is_empty()) {
-            tokio::time::sleep(PAUSE).await;
+        loop {
+            let query = v1::NewestEntriesRequest { run_id: format!("{run}-{repeat}"), limit: 1, ..Default::default() };
+            let newest = guard.request(&query, send).await.unwrap_or_default().entries.pop();
+            match newest.and_then(|record| Some(EntryView::parse(&record.leaf).ok()?.time)) {
+                Some(time) if time >= started => return,
+                Some(_) => repeat += 1,
+                None => tokio::time::sleep(PAUSE).await,
+            }
         }
     }
 }

@@ -1,5 +1,6 @@
 //! From the client to the server.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::StreamExt;
@@ -18,8 +19,14 @@ const CONCURRENT_LINES_MAX: usize = 64;
 /// Requests that may wait for a response.
 const OPEN_MAX: usize = 10_000;
 
-/// A message to decide, or the response that refuses it.
-type Step = Result<ClientMessage, Option<String>>;
+/// A message to decide, with its alias if it is a request, or the response that refuses it.
+type Step = Result<(ClientMessage, Option<Alias>), Option<String>>;
+
+/// Removes a request that is being decided, and returns whether its client still waits for it.
+fn take_deciding(open: &mut BTreeMap<Id, Open>, alias: &Alias) -> bool {
+    let is_own = matches!(open.get(alias.client_id()), Some(Open::Deciding(number)) if *number == alias.number());
+    is_own && open.remove(alias.client_id()).is_some()
+}
 
 impl Relay {
     /// Passes lines on in their order, until the client is done or the server has exited.
@@ -71,7 +78,7 @@ impl Relay {
             // The server does not have any other request.
             message.text = self.cancel(id).ok_or(None)?.forwarded_cancellation(message.text);
         }
-        let Some(id) = &message.id else { return Ok(message) };
+        let Some(id) = &message.id else { return Ok((message, None)) };
         let mut open = self.open();
         let cause = if open.contains_key(id) {
             // The client could not tell their responses apart.
@@ -79,8 +86,9 @@ impl Relay {
         } else if open.len() >= OPEN_MAX {
             format!("{OPEN_MAX} requests are waiting for the server")
         } else {
-            open.insert(id.clone(), Open::Deciding);
-            return Ok(message);
+            let alias = Alias::new(id.clone(), &message.method);
+            open.insert(id.clone(), Open::Deciding(alias.number()));
+            return Ok((message, Some(alias)));
         };
         Err(Some(protocol_error(Some(id), INVALID_PARAMS, &cause)))
     }
@@ -88,8 +96,7 @@ impl Relay {
     /// The client no longer waits for this request. Returns its alias if the server has it, and may still finish it.
     fn cancel(self: &Arc<Self>, id: &Id) -> Option<Alias> {
         let mut open = self.open();
-        let Open::Sent(pending, alias) = std::mem::replace(open.get_mut(id)?, Open::Cancelled) else { return None };
-        open.remove(id);
+        let Open::Sent(pending, alias) = open.remove(id)? else { return None };
         self.client_ids().remove(&alias.number());
         drop(open);
         self.lost(pending, "the client cancelled it");
@@ -104,11 +111,11 @@ impl Relay {
 
     async fn part(self: &Arc<Self>, step: Step) -> Part {
         let response = match step {
-            Ok(message) => match self.admitted(&message).await {
+            Ok((message, alias)) => match self.admitted(&message, alias.clone()).await {
                 Ok(part) => return part,
                 Err(response) => {
-                    let request = message.id.and_then(|id| self.open().remove(&id));
-                    response.filter(|_| !matches!(request, Some(Open::Cancelled)))
+                    let is_awaited = alias.is_none_or(|alias| take_deciding(&mut self.open(), &alias));
+                    response.filter(|_| is_awaited)
                 }
             },
             Err(response) => response,
@@ -119,7 +126,7 @@ impl Relay {
         Part::Gone
     }
 
-    async fn admitted(self: &Arc<Self>, message: &ClientMessage) -> Result<Part, Option<String>> {
+    async fn admitted(self: &Arc<Self>, message: &ClientMessage, alias: Option<Alias>) -> Result<Part, Option<String>> {
         let mediator = self.mediator();
         if message.is_tool_call() {
             self.catalog.prepare(&mediator).await;
@@ -127,15 +134,17 @@ impl Relay {
         let listed = message.call.as_ref().and_then(|call| self.catalog.listed(&call.tool));
         let admission = mediator.admit(message, listed.as_ref()).await?;
         let text = admission.replacement.map_or_else(|| message.text.clone(), |(text, _)| text);
-        let Some(pending) = admission.pending else {
+        let Some((pending, alias)) = admission.pending.zip(alias) else {
             return Ok(if message.cancels.is_some() { Part::Other(text) } else { Part::Same });
         };
-        let alias = Alias::new(pending.id.clone(), pending.method());
         let text = alias.request(text);
-        if let Some(open) = self.open().get_mut(&pending.id).filter(|open| matches!(open, Open::Deciding)) {
-            self.client_ids().insert(alias.number(), pending.id.clone());
-            *open = Open::Sent(pending, alias);
-            return Ok(Part::Other(text));
+        {
+            let mut open = self.open();
+            if take_deciding(&mut open, &alias) {
+                self.client_ids().insert(alias.number(), pending.id.clone());
+                open.insert(pending.id.clone(), Open::Sent(pending, alias));
+                return Ok(Part::Other(text));
+            }
         }
         mediator.on_failure(pending, false, "the client cancelled it").await;
         Err(None)

@@ -25,12 +25,10 @@ const SHOWN_CHARS: usize = 200;
 
 /// A request of the client that has no answer yet. Answers to anything else do not pass: they could stand in for one that is to be recorded.
 pub enum Open {
-    /// It is being decided, so no response can be meant for it yet.
-    Deciding,
+    /// It is being decided, so no response can be meant for it yet. Its alias tells it from a later request with the same id.
+    Deciding(i64),
     /// The server has it.
     Sent(PendingRequest, Alias),
-    /// The client has cancelled it while it is being decided.
-    Cancelled,
 }
 
 /// What becomes of one message of a line.
@@ -135,8 +133,9 @@ impl Relay {
         client_is_done.await;
         loop {
             sleep(ORPHAN_TIMEOUT).await;
-            let runs =
-                |open: &Open| matches!(open, Open::Deciding) || matches!(open, Open::Sent(sent, _) if sent.is_call());
+            let runs = |open: &Open| {
+                matches!(open, Open::Deciding(_)) || matches!(open, Open::Sent(sent, _) if sent.is_call())
+            };
             if !self.open().values().any(runs) {
                 return;
             }

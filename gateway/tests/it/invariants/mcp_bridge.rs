@@ -160,6 +160,12 @@ async fn a_client_that_reuses_an_id_gets_no_result_of_an_earlier_call() {
     let reused = relay.ask(&say(1, r#"{"name":"plain"}"#));
     assert!(reused.contains("hello"), "{reused}");
     assert_eq!((rig.upstream_saw("cancelled a request"), rig.upstream_saw("cancelled nothing")), (1, 0));
+
+    // This cancellation overtakes the decision.
+    let cancel = notification("notifications/cancelled", &json!({"requestId": 1}));
+    let lines = [say(1, r#"{"name":"plain","how":"hang"}"#), cancel, say(1, r#"{"name":"plain"}"#)];
+    let reused = relay.ask(&lines.join("\n"));
+    assert!(reused.contains("hello"), "{reused}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,6 +1,7 @@
 //! Invariant: any replica gives the same response, whichever replica has handled the earlier requests of a session.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use assent_ledger::hash::sha256;
 use assent_sdk::{Client, v1};
@@ -136,6 +137,13 @@ async fn a_clients_name_and_cancellation_reach_the_other_replica() {
     assert!(running.text().await.unwrap().contains("the client cancelled it"));
     eventually("the server's stream is closed", async || rig.upstream_saw("hung up") == 1).await;
     eventually("the server is notified", async || rig.upstream_saw("cancelled a request") == 1).await;
+
+    // A call with the same id outlasts that cancellation, but not its own.
+    let again = post(other, "t", session, say(2, r#"{"how":"hang-stream"}"#)).send().await.unwrap();
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    assert_eq!(rig.upstream_saw("hung up"), 1);
+    text(post(one, "t", session, cancel.to_owned())).await;
+    assert!(again.text().await.unwrap().contains("the client cancelled it"));
 
     // A server without sessions gives no id to carry the name.
     rig.store("handshake", r#"{"jsonrpc":"2.0","id":1,"result":{}}"#).await;
