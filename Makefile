@@ -20,9 +20,11 @@ STEP := scripts/step.sh
 FEATURES := --features assent-verifier/replay
 PROGRAMS := -p assent-node -p assent-client -p assent-verifier
 # Cargo unifies features over the selected packages, whichever binaries it builds. `demo` and `programs` select the same packages, so the
-# second recompiles nothing. Both skip jemalloc, which takes a minute to compile; `release` has it.
+# second recompiles nothing. Both skip jemalloc, which takes a minute to compile; `release` has it. Incremental data and line tables
+# only help those who change the code, and `build` has them.
 DEBUG_PACKAGES := $(PROGRAMS) -p assent-gateway -p assent-console -p assent-fleet-demo $(FEATURES) \
-	--no-default-features --features assent-client/policy,assent-verifier/timestamps
+	--no-default-features --features assent-client/policy,assent-verifier/timestamps \
+	--config profile.dev.incremental=false --config profile.dev.debug=false
 DEMO := $(DEBUG_PACKAGES) --bin assentd --bin assent --bin assent-verify --bin assent-fleet-demo
 # What `make bench` measures beside; a folder with the programs of another build may be among them.
 BESIDE := etcd,postgres
