@@ -28,7 +28,7 @@ def call(name, arguments, ask, state=None):
         return {"content": [{"type": "text", "text": json.dumps(ask())}]}
     if name == "note_confirm" and state is None:
         return {"resultType": "input_required", "requestState": "asked"}
-    if name == "note_fail":
+    if name == "note_fail" or arguments.get("name") == "broken":
         return {"content": [{"type": "text", "text": "it broke halfway"}], "isError": True}
     text = "x" * 2_000_000 if name == "note_huge" else notes.get(arguments.get("name"), "")
     return {"content": [{"type": "text", "text": text}]}

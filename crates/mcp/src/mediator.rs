@@ -73,9 +73,9 @@ struct RunningCall {
 }
 
 impl RunningCall {
-    /// Whether an error counts as a failure, and not as an unknown outcome. A guess must not return an amount to its cap.
+    /// Whether an error counts as a failure, and not as an unknown outcome. A guess must not contradict the policy or return an amount to its cap.
     fn is_harmless(&self) -> bool {
-        self.only_reads && !self.permit.may_have_amount()
+        self.only_reads && !self.permit.is_declared_as_write() && !self.permit.may_have_amount()
     }
 }
 

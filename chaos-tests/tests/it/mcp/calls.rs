@@ -84,6 +84,22 @@ fn each_call_has_one_line_with_its_verdict_approver_and_outcome() {
 }
 
 #[test]
+fn an_error_is_a_failure_only_if_the_policy_agrees_that_the_tool_reads() {
+    let undeclared = "name: notes\nversion: \"1\"\nmode: observe\nunknown_tools: observe\ntools: []\n";
+    for (policy, outcome) in [
+        (POLICY.to_owned(), "failure"),
+        (undeclared.to_owned(), "failure"),
+        (POLICY.replace("category: read", "category: reversible_write"), "unknown"),
+        (POLICY.replace("category: read, ", ""), "unknown"),
+    ] {
+        let home = Home::new();
+        let mut session = session_under(&home, &policy);
+        assert!(session.call("note_read", json!({"name": "broken"})).1);
+        assert_eq!(column(&listed(&home, &[]), "outcome"), [outcome], "{policy}");
+    }
+}
+
+#[test]
 fn an_observed_call_reads_as_run_and_its_text_is_escaped() {
     let home = Home::new();
     let mut session =

@@ -173,12 +173,23 @@ impl Permit {
         self.is_resumed || self.has_payload("accumulate") != Some(false)
     }
 
+    /// Whether the policy declares the requested tool without `category: read`. It says nothing about a replacement, and is `false` for a
+    /// resumed call, without a receipt, and before kernel version 12.
+    pub fn is_declared_as_write(&self) -> bool {
+        let body = self.read_entry(|entry| entry.body_value().ok()).flatten();
+        let declared = body.filter(|body| body.get("tool_schema").is_some());
+        declared.and_then(|body| body.get("effects")?.get("acts")?.as_bool()) == Some(true)
+    }
+
     /// Whether the decision's entry has a payload of this role; `None` without a receipt.
     pub(super) fn has_payload(&self, role: &str) -> Option<bool> {
+        self.read_entry(|entry| entry.payloads().any(|payload| payload.role == role))
+    }
+
+    fn read_entry<T>(&self, read: impl FnOnce(&EntryView<'_>) -> T) -> Option<T> {
         let receipt = Receipt::parse(&self.receipt).ok()?;
         let entry = EntryView::parse(receipt.leaf.as_bytes()).ok()?;
-        let has_role = entry.payloads().any(|payload| payload.role == role);
-        Some(has_role)
+        Some(read(&entry))
     }
 }
 
