@@ -8,6 +8,7 @@ Content comes from the files in `data/`. Everything that it is asked to do adds 
 import gzip
 import json
 import os
+import re
 import select
 import socket
 import sys
@@ -71,7 +72,7 @@ def respond(message: Json, send: Callable[[Json], None]) -> Json | None:
     if arguments.get("how") == "id":
         return {"result": {"content": [{"type": "text", "text": str(message["id"])}]}}
     how, text = arguments.get("how"), data(arguments["name"]).decode("latin-1")
-    if how in ("error", "error-500"):
+    if str(how).startswith("error"):
         return {"error": {"code": -32603, "message": text}}
     if how == "notify":
         send(notice(text))
@@ -252,7 +253,8 @@ class Handler(BaseHTTPRequestHandler):
             headers["mcp-session-id"] = uuid.uuid4().hex
         if how == "gzip":
             headers["content-encoding"], body = "gzip", gzip.compress(body)
-        return self.head(500 if how == "error-500" else 200, headers, body)
+        status = re.fullmatch(r"error-(\d+)", str(how))
+        return self.head(int(status[1]) if status else 200, headers, body)
 
     do_GET = do_POST = do_PATCH = serve
 

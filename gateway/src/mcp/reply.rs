@@ -249,9 +249,10 @@ pub fn cleaned(secrets: &Secrets, text: &str) -> String {
     secrets.scrub(repaired.as_deref().filter(|repaired| json::is_valid(repaired)).unwrap_or(text))
 }
 
-/// Whether a request that got this status may have had an effect.
+/// Whether a request that got this status may have had an effect. A transport refuses with the listed ones before it calls a tool; a 400 or 422
+/// can carry a tool's own error.
 pub fn may_have_run(status: StatusCode) -> bool {
-    !status.is_client_error() || [StatusCode::REQUEST_TIMEOUT, StatusCode::CONFLICT].contains(&status)
+    !matches!(status.as_u16(), 401 | 403..=406 | 413 | 415 | 429)
 }
 
 /// The failure of a message that is too long.

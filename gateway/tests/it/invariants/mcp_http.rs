@@ -50,6 +50,16 @@ mcp.far = { url = "http://UPSTREAM/moved?to=http://localhost:1/mcp", environment
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_http_error_is_a_failure_only_if_the_transport_refused_the_call() {
+    let rig = Rig::start(Options::default()).await;
+    for (code, outcome) in [(400, "unknown"), (404, "failure"), (422, "unknown"), (429, "failure"), (499, "unknown")] {
+        let (status, _) = rig.post("/mcp/t", say(1, &format!(r#"{{"name":"plain","how":"error-{code}"}}"#))).await;
+        assert_eq!(status, code);
+        assert_eq!(rig.last("dare.tool.response").await["body"]["status"], outcome, "{code}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn new_and_changed_lists_of_tools_are_recorded() {
     let rig = Rig::start(Options::default()).await;
     for (tools, recorded) in [("say", 1), ("say", 1), ("say\nnew", 2), ("say: now with a description", 3)] {
