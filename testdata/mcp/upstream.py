@@ -72,6 +72,8 @@ def respond(message: Json, send: Callable[[Json], None]) -> Json | None:
     if arguments.get("how") == "id":
         return {"result": {"content": [{"type": "text", "text": str(message["id"])}]}}
     how, text = arguments.get("how"), data(arguments["name"]).decode("latin-1")
+    if str(how).startswith("anonymous"):
+        return {"id": None, "error": {"code": -32000, "message": "no valid session"}}
     if str(how).startswith("error"):
         return {"error": {"code": -32603, "message": text}}
     if how == "notify":
@@ -84,7 +86,7 @@ def respond(message: Json, send: Callable[[Json], None]) -> Json | None:
         return {"result": {"resultType": "input_required", "inputRequests": {"q": question}, "requestState": "s"}}
     if how == "image":
         return {"result": {"content": [{"type": "image", "mimeType": "image/png", "data": text}]}}
-    return {"result": {"content": [{"type": "text", "text": text}], "isError": how == "fail"}}
+    return {"result": {"content": [{"type": "text", "text": text}], "isError": str(how).startswith("fail")}}
 
 
 def write_long(message: Json, write: Callable[[bytes], object]) -> bool:
@@ -253,7 +255,7 @@ class Handler(BaseHTTPRequestHandler):
             headers["mcp-session-id"] = uuid.uuid4().hex
         if how == "gzip":
             headers["content-encoding"], body = "gzip", gzip.compress(body)
-        status = re.fullmatch(r"error-(\d+)", str(how))
+        status = re.fullmatch(r"(?:error|fail|anonymous)-(\d+)", str(how))
         return self.head(int(status[1]) if status else 200, headers, body)
 
     do_GET = do_POST = do_PATCH = serve

@@ -255,8 +255,17 @@ impl Exchange {
         let body = match self.pending.take_if(|_| !status.is_success()) {
             // The status passes, since a client starts a new session after a 404.
             Some(pending) => match Message::read(&text) {
-                Ok(message) if may_have_run && is_response => self.mediator.on_response(pending, &message).await,
-                _ => self.mediator.on_error_page(pending, may_have_run, &text).await.unwrap_or_else(|error| error),
+                Ok(message) if is_response && (may_have_run || has_result(&message)) => {
+                    self.mediator.on_response(pending, &message).await
+                }
+                read => {
+                    // Some servers refuse an expired session with a 400, whose error names no request.
+                    let is_refused = status == StatusCode::BAD_REQUEST
+                        && read
+                            .is_ok_and(|message| matches!(message.kind, Kind::Answer { id: None, result: None, .. }));
+                    let shown = self.mediator.on_error_page(pending, may_have_run && !is_refused, &text).await;
+                    shown.unwrap_or_else(|error| error)
+                }
             },
             None if !status.is_success() => self.mediator.on_transport_error(text).await,
             None => match self.landed(&text, is_response).await {
@@ -371,6 +380,11 @@ impl Exchange {
 fn has_id(response: &str, request: &Id) -> bool {
     Message::read(response)
         .is_ok_and(|message| matches!(message.kind, Kind::Answer { id: Some(id), .. } if id == *request))
+}
+
+/// A result shows that the tool ran, whatever the HTTP status says.
+const fn has_result(response: &Message<'_>) -> bool {
+    matches!(response.kind, Kind::Answer { result: Some(_), .. })
 }
 
 /// Sends a message of the gateway's own, which has no response.

@@ -52,10 +52,20 @@ mcp.far = { url = "http://UPSTREAM/moved?to=http://localhost:1/mcp", environment
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_http_error_is_a_failure_only_if_the_transport_refused_the_call() {
     let rig = Rig::start(Options::default()).await;
-    for (code, outcome) in [(400, "unknown"), (404, "failure"), (422, "unknown"), (429, "failure"), (499, "unknown")] {
-        let (status, _) = rig.post("/mcp/t", say(1, &format!(r#"{{"name":"plain","how":"error-{code}"}}"#))).await;
+    // `error` is a JSON-RPC error, `anonymous` one without an id, and `fail` a result with `isError`.
+    for (body, code, outcome) in [
+        ("error", 400, "unknown"),
+        ("error", 404, "failure"),
+        ("error", 422, "unknown"),
+        ("error", 429, "failure"),
+        ("anonymous", 400, "failure"),
+        ("anonymous", 500, "unknown"),
+        ("fail", 404, "unknown"),
+        ("fail", 429, "unknown"),
+    ] {
+        let (status, _) = rig.post("/mcp/t", say(1, &format!(r#"{{"name":"plain","how":"{body}-{code}"}}"#))).await;
         assert_eq!(status, code);
-        assert_eq!(rig.last("dare.tool.response").await["body"]["status"], outcome, "{code}");
+        assert_eq!(rig.last("dare.tool.response").await["body"]["status"], outcome, "{body} {code}");
     }
 }
 
