@@ -74,6 +74,8 @@ def respond(message: Json, send: Callable[[Json], None]) -> Json | None:
     how, text = arguments.get("how"), data(arguments["name"]).decode("latin-1")
     if str(how).startswith("anonymous"):
         return {"id": None, "error": {"code": -32000, "message": "no valid session"}}
+    if str(how).startswith("internal"):
+        return {"id": None, "error": {"code": -32603, "message": text}}
     if str(how).startswith("error"):
         return {"error": {"code": -32603, "message": text}}
     if how == "notify":
@@ -253,9 +255,11 @@ class Handler(BaseHTTPRequestHandler):
         headers, body = {"content-type": "application/json"}, json.dumps(response).encode() + b"\r\n"
         if message["method"] == "initialize":
             headers["mcp-session-id"] = uuid.uuid4().hex
+        if how == "events-404":
+            headers["content-type"], body = "text/event-stream", b"data: " + body + b"\n"
         if how == "gzip":
             headers["content-encoding"], body = "gzip", gzip.compress(body)
-        status = re.fullmatch(r"(?:error|fail|anonymous)-(\d+)", str(how))
+        status = re.fullmatch(r"\w+-(\d+)", str(how))
         return self.head(int(status[1]) if status else 200, headers, body)
 
     do_GET = do_POST = do_PATCH = serve

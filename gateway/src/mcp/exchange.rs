@@ -20,7 +20,7 @@ use super::catalog::Listed;
 use super::downstream::{Downstream, keep_alive_interval};
 use super::headers::{self, LAST_EVENT, SESSION, for_method};
 use super::lookup::{Lookup, LookupError};
-use super::reply::{Reply, may_have_run};
+use super::reply::Reply;
 use super::server::Server;
 use crate::answer::{json_response, refused};
 use crate::error::Failure;
@@ -247,25 +247,16 @@ impl Exchange {
             self.client.stream(status, reply.headers.clone());
             return self.pump(reply).await;
         }
-        let may_have_run = may_have_run(status);
-        let mut text = self.wait(reply.whole()).await.map_err(|failure| Failure { may_have_run, ..failure })?;
+        let mut text = self.wait(reply.whole()).await.map_err(|failure| Failure { may_have_run: true, ..failure })?;
+        let may_have_run = status.is_success() || !reply.is_refusal(&text);
         // Unlike an event, a body cannot belong to another request, so a canned one with the client's id also counts.
         let is_response =
             self.restore(&mut text) || self.pending.as_ref().is_some_and(|pending| has_id(&text, &pending.id));
         let body = match self.pending.take_if(|_| !status.is_success()) {
             // The status passes, since a client starts a new session after a 404.
             Some(pending) => match Message::read(&text) {
-                Ok(message) if is_response && (may_have_run || has_result(&message)) => {
-                    self.mediator.on_response(pending, &message).await
-                }
-                read => {
-                    // Some servers refuse an expired session with a 400, whose error names no request.
-                    let is_refused = status == StatusCode::BAD_REQUEST
-                        && read
-                            .is_ok_and(|message| matches!(message.kind, Kind::Answer { id: None, result: None, .. }));
-                    let shown = self.mediator.on_error_page(pending, may_have_run && !is_refused, &text).await;
-                    shown.unwrap_or_else(|error| error)
-                }
+                Ok(message) if may_have_run && is_response => self.mediator.on_response(pending, &message).await,
+                _ => self.mediator.on_error_page(pending, may_have_run, &text).await.unwrap_or_else(|error| error),
             },
             None if !status.is_success() => self.mediator.on_transport_error(text).await,
             None => match self.landed(&text, is_response).await {
@@ -380,11 +371,6 @@ impl Exchange {
 fn has_id(response: &str, request: &Id) -> bool {
     Message::read(response)
         .is_ok_and(|message| matches!(message.kind, Kind::Answer { id: Some(id), .. } if id == *request))
-}
-
-/// A result shows that the tool ran, whatever the HTTP status says.
-const fn has_result(response: &Message<'_>) -> bool {
-    matches!(response.kind, Kind::Answer { result: Some(_), .. })
 }
 
 /// Sends a message of the gateway's own, which has no response.

@@ -3,12 +3,13 @@
 use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
 
-use assent_mcp::without_nan;
+use assent_mcp::{Kind, Message, without_nan};
 use assent_sdk::json;
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use hyper::header::{self, HeaderMap, HeaderValue};
 use reqwest::{Response, StatusCode};
+use serde::Deserialize;
 
 use super::events::{Event, Events};
 use crate::error::Failure;
@@ -136,6 +137,22 @@ impl Reply {
         }
         tracing::warn!(server, status = self.status.as_u16(), "the server rejected the gateway's credentials");
         Err(format!("{server} rejected the gateway's credentials ({})", self.status).into())
+    }
+
+    /// Whether the server's transport refused the request before it called a tool. A result, or a stream that may hold one, outranks the status.
+    pub fn is_refusal(&self, body: &str) -> bool {
+        #[derive(Deserialize)]
+        struct Error {
+            code: i64,
+        }
+        match Message::read(body).map(|message| message.kind) {
+            Ok(Kind::Answer { result: Some(_), .. }) => false,
+            // Some servers refuse an unknown session like this, and not with a 404.
+            Ok(Kind::Answer { id: None, error: Some(error), .. }) if self.status == StatusCode::BAD_REQUEST => {
+                serde_json::from_str(error).is_ok_and(|error: Error| matches!(error.code, -32000 | -32001 | -32600))
+            }
+            _ => !may_have_run(self.status) && !self.has_type("text/event-stream"),
+        }
     }
 
     /// Whether it is a stream of messages.

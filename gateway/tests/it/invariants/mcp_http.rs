@@ -52,7 +52,7 @@ mcp.far = { url = "http://UPSTREAM/moved?to=http://localhost:1/mcp", environment
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_http_error_is_a_failure_only_if_the_transport_refused_the_call() {
     let rig = Rig::start(Options::default()).await;
-    // `error` is a JSON-RPC error, `anonymous` one without an id, and `fail` a result with `isError`.
+    // `error` is a JSON-RPC error, `anonymous` and `internal` are errors without an id, and the others are results.
     for (body, code, outcome) in [
         ("error", 400, "unknown"),
         ("error", 404, "failure"),
@@ -60,6 +60,9 @@ async fn an_http_error_is_a_failure_only_if_the_transport_refused_the_call() {
         ("error", 429, "failure"),
         ("anonymous", 400, "failure"),
         ("anonymous", 500, "unknown"),
+        ("internal", 400, "unknown"),
+        ("events", 404, "unknown"),
+        ("done", 404, "success"),
         ("fail", 404, "unknown"),
         ("fail", 429, "unknown"),
     ] {
