@@ -257,6 +257,8 @@ class Handler(BaseHTTPRequestHandler):
             headers["mcp-session-id"] = uuid.uuid4().hex
         if how == "events-404":
             headers["content-type"], body = "text/event-stream", b"data: " + body + b"\n"
+        if how == "truncated-404":
+            body = body[:-9]
         if how == "gzip":
             headers["content-encoding"], body = "gzip", gzip.compress(body)
         status = re.fullmatch(r"\w+-(\d+)", str(how))

@@ -151,7 +151,8 @@ impl Reply {
             Ok(Kind::Answer { id: None, error: Some(error), .. }) if self.status == StatusCode::BAD_REQUEST => {
                 serde_json::from_str(error).is_ok_and(|error: Error| matches!(error.code, -32000 | -32001 | -32600))
             }
-            _ => !may_have_run(self.status) && !self.has_type("text/event-stream"),
+            // A truncated or malformed result does not parse.
+            _ => !may_have_run(self.status) && !self.has_type("text/event-stream") && !body.contains(r#""result""#),
         }
     }
 

@@ -62,6 +62,7 @@ async fn an_http_error_is_a_failure_only_if_the_transport_refused_the_call() {
         ("anonymous", 500, "unknown"),
         ("internal", 400, "unknown"),
         ("events", 404, "unknown"),
+        ("truncated", 404, "unknown"),
         ("done", 404, "success"),
         ("fail", 404, "unknown"),
         ("fail", 429, "unknown"),
