@@ -109,7 +109,7 @@ impl Enforcer {
         let (result, labels) = match Box::pin(self.dispatch(ledger, scope, &permit.tool, &permit.arguments)).await {
             Ok((tool, arguments)) => {
                 let invocation = tool.invocation(arguments, Self::firewall(ledger, scope, &permit));
-                (tool.run(&invocation, aborted.cancelled()).await, invocation.labels())
+                (tool.run(&invocation, &permit, aborted.cancelled()).await, invocation.labels())
             }
             Err(cause) => (Err(Failure::not_done(cause)), Vec::new()),
         };

@@ -195,7 +195,7 @@ class Handler(BaseHTTPRequestHandler):
             f"{self.command} {self.path} key={self.headers['authorization']} type={self.headers['content-type']} {body[:200]!r}"
         )
         if url.path == "/moved":
-            self.head(307, {"location": query.get("to", "/mcp")}, b"")
+            self.head(int(query.get("status", 307)), {"location": query.get("to", "/mcp")}, b"")
         elif url.path == "/mcp" and self.command == "POST":
             self.mcp(folded(json.loads(body)))
         elif url.path == "/mcp":

@@ -123,9 +123,11 @@ impl Http {
     pub async fn run(&self, invocation: &Invocation) -> RunResult {
         let request = self.request(&invocation.arguments)?;
         let late = format!("{} did not respond in time", authority(&request.url));
-        timeout_at(invocation.deadline, self.exchange(invocation, request))
+        let mut may_have_run = false;
+        timeout_at(invocation.deadline, self.exchange(invocation, request, &mut may_have_run))
             .await
             .unwrap_or_else(|_| Err(Failure::unknown(late)))
+            .map_err(|failure| Failure { may_have_run: may_have_run || failure.may_have_run, ..failure })
     }
 
     fn request(&self, arguments: &Arguments) -> Result<Request, String> {
@@ -133,7 +135,8 @@ impl Http {
         self.placement.request(url, arguments)
     }
 
-    async fn exchange(&self, invocation: &Invocation, request: Request) -> RunResult {
+    /// Sets `may_have_run` if it follows a redirect that may report an effect; a later refusal does not undo that.
+    async fn exchange(&self, invocation: &Invocation, request: Request, may_have_run: &mut bool) -> RunResult {
         let Request { mut url, mut headers, body } = request;
         let plain = HeaderMap::from_iter([(header::ACCEPT_ENCODING, HeaderValue::from_static("gzip"))]);
         headers.extend(plain.clone());
@@ -158,6 +161,7 @@ impl Http {
                 Some(next) => url = next,
                 None => return self.output(response, invocation.output_bytes).await,
             }
+            *may_have_run |= !is_refusal(response.status());
         }
         Err(format!("the service redirected the request more than {REDIRECTS_MAX} times").into())
     }
@@ -183,10 +187,7 @@ impl Http {
                 ", and a redirect to another origin is not followed; its target is in output.headers.location",
             );
         }
-        // A refusal or a request to resend elsewhere had no effect. A conflict, a timeout or a server's fault proves nothing.
-        let is_refusal =
-            matches!(status.as_u16(), 307 | 308) || (status.is_client_error() && !matches!(status.as_u16(), 408 | 409));
-        let failure = |message: String| Failure { may_have_run: !is_refusal, message, output: None };
+        let failure = |message: String| Failure { may_have_run: !is_refusal(status), message, output: None };
         let mut body = Body::new(response);
         let bytes = body.whole(output_bytes).await.map_err(|error| failure(format!("{message}, but {error}")))?;
         let content_encoding = body.unknown_coding().map(str::to_owned);
@@ -204,6 +205,11 @@ impl Http {
         }
         Err(failure(message).with_output(output))
     }
+}
+
+/// A refusal or a request to resend elsewhere had no effect. A conflict, a timeout or a server's fault proves nothing.
+fn is_refusal(status: StatusCode) -> bool {
+    matches!(status.as_u16(), 307 | 308) || (status.is_client_error() && !matches!(status.as_u16(), 408 | 409))
 }
 
 /// Whether a redirect only moves from HTTP to HTTPS, on the default ports of the same host.

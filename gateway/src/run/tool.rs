@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use assent_sdk::guard::Permit;
 use futures::FutureExt;
 use tokio::time::{Instant, timeout_at};
 
@@ -29,6 +30,8 @@ pub struct Tool {
     time: Duration,
     output_bytes: usize,
     only_reads: bool,
+    /// Whether `only_reads` follows from the HTTP method alone. Nothing keeps a service from acting on a `GET`.
+    is_effect_guessed: bool,
 }
 
 enum Executor {
@@ -63,6 +66,7 @@ impl Tool {
         if private_networks.is_some() && http.is_none() {
             return Err(GatewayError("private_networks has no effect here: it applies to http tools".to_owned()));
         }
+        let is_effect_guessed = http.is_some() && only_reads.is_none();
         let only_reads = only_reads.unwrap_or(match &executor {
             Executor::Http(http) => http.only_reads(),
             Executor::File(file) => file.only_reads(),
@@ -70,7 +74,7 @@ impl Tool {
             Executor::Sql(sql) => sql.only_reads(),
             Executor::Search(search) => search.only_reads(),
         });
-        Ok(Tool { executor, time, output_bytes: *output_bytes, only_reads })
+        Ok(Tool { executor, time, output_bytes: *output_bytes, only_reads, is_effect_guessed })
     }
 
     /// The tool's line in the output of `check`.
@@ -142,7 +146,7 @@ impl Tool {
     }
 
     /// Runs a call until it ends or `aborted` completes.
-    pub async fn run(&self, invocation: &Invocation, aborted: impl Future<Output = ()>) -> RunResult {
+    pub async fn run(&self, invocation: &Invocation, permit: &Permit, aborted: impl Future<Output = ()>) -> RunResult {
         let running = async {
             match &self.executor {
                 Executor::Http(http) => http.run(invocation).await,
@@ -158,6 +162,11 @@ impl Tool {
             }
             () = aborted => Err(Failure::unknown("the gateway was stopped")),
         };
-        result.map_err(|failure| Failure { may_have_run: failure.may_have_run && !self.only_reads, ..failure })
+        result.map_err(|failure| Failure { may_have_run: failure.may_have_run && !self.is_harmless(permit), ..failure })
+    }
+
+    /// Whether any error counts as a failure, and not as an unknown outcome. A guess must not return an amount to its cap.
+    fn is_harmless(&self, permit: &Permit) -> bool {
+        self.only_reads && !(self.is_effect_guessed && permit.may_have_amount())
     }
 }

@@ -67,6 +67,34 @@ tools.four.http = {{ method = "POST", url = "http://UPSTREAM/say?status={{code}}
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_get_that_may_have_acted_keeps_its_amount() {
+    let policy = "contract: [{id: cap, tools: [one, two, three], require: [{sum: n, per: day, op: '<=', value: 40}]}]";
+    let config = r#"
+tools.one.http.url = "http://UPSTREAM/say"
+tools.two.http.url = "http://UPSTREAM/moved"
+tools.three = { only_reads = true, http.url = "http://UPSTREAM/say" }"#;
+    let rig = Rig::start(Options { policy, config, ..Options::default() }).await;
+    let arguments = json!({"n": 10, "status": 500});
+    let token = rig.token("one", &arguments.to_string(), "run-1").await;
+    let (_, text) =
+        rig.post("/v1/call", json!({"tool": "one", "arguments": arguments, "token": token}).to_string()).await;
+    assert_eq!(serde_json::from_str::<Value>(&text).unwrap()["status"], "unknown", "{text}");
+    for (tool, code, status) in [
+        ("http", 500, "failed"),
+        ("three", 500, "failed"),
+        ("one", 404, "failed"),
+        ("two", 307, "failed"),
+        ("one", 500, "unknown"),
+        ("two", 302, "unknown"),
+        ("two", 303, "unknown"),
+        ("one", 200, "denied"),
+    ] {
+        let result = rig.call(tool, json!({"n": 10, "status": code, "to": "/say?status=404"})).await;
+        assert_eq!(result["status"], status, "{tool} {code}: {result}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn check_opens_everything_that_the_configuration_names() {
     let mut rig =
         Rig::start(Options { has_postgres: true, secrets: &[("key", "some-key")], ..Options::default() }).await;
