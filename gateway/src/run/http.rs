@@ -40,6 +40,12 @@ pub struct Http {
     secrets: Secrets,
 }
 
+/// A request that the service redirected.
+struct Redirect {
+    from: Url,
+    status: StatusCode,
+}
+
 /// A response as the agent sees it.
 #[derive(Serialize)]
 struct Output {
@@ -123,11 +129,18 @@ impl Http {
     pub async fn run(&self, invocation: &Invocation) -> RunResult {
         let request = self.request(&invocation.arguments)?;
         let late = format!("{} did not respond in time", authority(&request.url));
-        let mut may_have_run = false;
-        timeout_at(invocation.deadline, self.exchange(invocation, request, &mut may_have_run))
-            .await
-            .unwrap_or_else(|_| Err(Failure::unknown(late)))
-            .map_err(|failure| Failure { may_have_run: may_have_run || failure.may_have_run, ..failure })
+        let mut redirects = Vec::new();
+        let result = timeout_at(invocation.deadline, self.exchange(invocation, request, &mut redirects)).await;
+        result.unwrap_or_else(|_| Err(Failure::unknown(late))).map_err(|failure| {
+            // A redirect may report an effect, which a later refusal does not undo.
+            match redirects.iter().find(|redirect| !is_refusal(redirect.status)) {
+                Some(Redirect { status, .. }) => {
+                    let message = format!("{} (after a redirect with {status})", failure.message);
+                    Failure { may_have_run: true, message, ..failure }
+                }
+                None => failure,
+            }
+        })
     }
 
     fn request(&self, arguments: &Arguments) -> Result<Request, String> {
@@ -135,8 +148,7 @@ impl Http {
         self.placement.request(url, arguments)
     }
 
-    /// Sets `may_have_run` if it follows a redirect that may report an effect; a later refusal does not undo that.
-    async fn exchange(&self, invocation: &Invocation, request: Request, may_have_run: &mut bool) -> RunResult {
+    async fn exchange(&self, invocation: &Invocation, request: Request, redirects: &mut Vec<Redirect>) -> RunResult {
         let Request { mut url, mut headers, body } = request;
         let plain = HeaderMap::from_iter([(header::ACCEPT_ENCODING, HeaderValue::from_static("gzip"))]);
         headers.extend(plain.clone());
@@ -157,11 +169,18 @@ impl Http {
                 invocation.label("web", url.host_str().unwrap_or_default());
             }
             let response = response?;
-            match redirect_target(&url, &response).filter(|next| self.follows(&first, next)) {
-                Some(next) => url = next,
-                None => return self.output(response, invocation.output_bytes).await,
+            let Some(mut next) = redirect_target(&url, &response).filter(|next| self.follows(&first, next)) else {
+                return self.output(response, invocation.output_bytes).await;
+            };
+            // A fragment is not sent, so it does not make another request.
+            url.set_fragment(None);
+            next.set_fragment(None);
+            redirects.push(Redirect { from: url, status: response.status() });
+            // Repeating a request would repeat its effect.
+            if redirects.iter().any(|redirect| redirect.from == next) {
+                return Err("the service redirected the request in a loop".to_owned().into());
             }
-            *may_have_run |= !is_refusal(response.status());
+            url = next;
         }
         Err(format!("the service redirected the request more than {REDIRECTS_MAX} times").into())
     }

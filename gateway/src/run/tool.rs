@@ -79,7 +79,11 @@ impl Tool {
 
     /// The tool's line in the output of `check`.
     pub fn summary(&self) -> String {
-        let effect = if self.only_reads { "only reads" } else { "may change something" };
+        let effect = match (self.only_reads, self.is_effect_guessed) {
+            (true, true) => "only reads, judging by its method",
+            (true, false) => "only reads",
+            (false, _) => "may change something",
+        };
         let (kind, placeholders) = match &self.executor {
             Executor::Http(_) => ("http", Vec::new()),
             Executor::File(_) => ("file", Vec::new()),

@@ -91,6 +91,18 @@ tools.three = { only_reads = true, http.url = "http://UPSTREAM/say" }"#;
     ] {
         let result = rig.call(tool, json!({"n": 10, "status": code, "to": "/say?status=404"})).await;
         assert_eq!(result["status"], status, "{tool} {code}: {result}");
+        assert_eq!(result.to_string().contains("after a redirect"), matches!(code, 302 | 303), "{result}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_redirect_never_repeats_a_request() {
+    let config = r#"tools.one = { only_reads = false, http.url = "http://UPSTREAM/moved" }"#;
+    let rig = Rig::start(Options { config, ..Options::default() }).await;
+    for (sent, (code, status)) in (1..).zip([(302, "unknown"), (308, "failed")]) {
+        let result = rig.call("one", json!({"status": code, "to": "#again"})).await;
+        assert!(result["status"] == status && result.to_string().contains("in a loop"), "{result}");
+        assert_eq!(rig.upstream_saw("GET /moved"), sent);
     }
 }
 
