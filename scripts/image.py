@@ -4,13 +4,15 @@
     image.py FILE PROGRAMS [NAME]
 
 FILE becomes an OCI archive, which `ctr images import`, `podman load`, `docker load` and `skopeo copy oci-archive:FILE` take. PROGRAMS has
-the programs, built with `make dist` or `make release`. The image gets this system's C library. The same programs give the same image.
+the programs, built with `make dist` or `make release`. The image gets this system's C library, and Mozilla's CA certificates
+or those in the file ASSENT_IMAGE_CA_FILE. The same programs give the same image.
 """
 
 import gzip
 import hashlib
 import io
 import json
+import os
 import platform
 import re
 import sys
@@ -24,6 +26,7 @@ from version import checked
 PROGRAMS = ("assentd", "assent", "assent-verify", "assent-gateway", "assent-console")
 # The public certificate authorities, for buckets, witnesses and tools behind HTTPS.
 AUTHORITIES = "/etc/ssl/certs/ca-certificates.crt"
+MOZILLA_AUTHORITIES = Path("/usr/share/ca-certificates/mozilla")
 # The licences of the files that come from the build host, where Debian keeps them.
 HOST_NOTICES = [Path("/usr/share/doc", name, "copyright") for name in ("libc6", "ca-certificates")]
 USER = 65532
@@ -71,22 +74,36 @@ def destinations(shared: set[str]) -> dict[str, str]:
     return {path if "/ld-" in path else str(directory / Path(path).name): path for path in sorted(shared)}
 
 
+def authorities() -> bytes:
+    """The image's CA certificates. The host's own bundle is not used, because it can include private CAs, such as a proxy's."""
+    chosen = os.environ.get("ASSENT_IMAGE_CA_FILE")
+    files = [Path(chosen)] if chosen else sorted(MOZILLA_AUTHORITIES.glob("*.crt"))
+    bundle = b"".join(file.read_bytes() for file in files if file.is_file())
+    if b"-----BEGIN CERTIFICATE-----" not in bundle or b"PRIVATE KEY-----" in bundle:
+        raise SystemExit(
+            f"the image needs PEM certificates, without private keys, in {chosen or MOZILLA_AUTHORITIES}: "
+            "set ASSENT_IMAGE_CA_FILE to such a file, or unset it and install Debian's ca-certificates"
+        )
+    return bundle
+
+
 def layer(programs: Path, version: str) -> bytes:
     """The image's files: the programs, the libraries that they are linked with, and nothing to start besides them."""
     files = Archive()
     for name in PROGRAMS:
         files.file(f"usr/bin/{name}", (programs / name).read_bytes(), 0o755)
     shared = destinations(set().union(*(libraries(programs / name) for name in PROGRAMS)))
-    for destination, path in shared.items():
-        files.file(destination.lstrip("/"), Path(path).read_bytes(), 0o755)
+    from_host = {destination: Path(path).read_bytes() for destination, path in shared.items()}
+    from_host[AUTHORITIES] = authorities()
+    for name, content in from_host.items():
+        files.file(name.lstrip("/"), content, 0o755 if name in shared else 0o644)
     files.file("etc/passwd", f"assent:x:{USER}:{USER}::/data:/nowhere\n".encode())
     files.file("etc/group", f"assent:x:{USER}:\n".encode())
-    files.file(AUTHORITIES.lstrip("/"), Path(AUTHORITIES).read_bytes())
     files.folder("data", USER)
     texts = documents(programs, version)
     bill = json.loads(texts["sbom.cdx.json"])
-    for name, path in (shared | {AUTHORITIES: AUTHORITIES}).items():
-        digest = hashlib.sha256(Path(path).read_bytes()).hexdigest()
+    for name, content in from_host.items():
+        digest = hashlib.sha256(content).hexdigest()
         bill["components"].append({"type": "file", "name": name, "hashes": [{"alg": "SHA-256", "content": digest}]})
     for name, text in (texts | {"sbom.cdx.json": json.dumps(bill, indent=1)}).items():
         files.file(f"usr/share/doc/assent/{name}", text.encode())

@@ -49,7 +49,7 @@ python_frameworks() {
     sdk/python/check.sh "$target/python" "$debug" --frameworks "$@"
 }
 
-# Checks that the image is reproducible, that skopeo accepts it, and that each binary starts with only the image's files.
+# Checks that the image is reproducible, that skopeo accepts it, that it trusts only Mozilla's CAs, and that each binary starts with only its files.
 image() {
     local work=$target/image layer program
     need_user_namespaces
@@ -63,6 +63,7 @@ image() {
     skopeo copy "oci-archive:$work/first.tar" "dir:$work/blobs"
     layer=$(skopeo inspect --format '{{index .Layers 0}}' "dir:$work/blobs")
     tar --extract --no-same-owner --file "$work/blobs/${layer#sha256:}" --directory "$work/root"
+    cmp <(sort /usr/share/ca-certificates/mozilla/*.crt) <(sort "$work/root/etc/ssl/certs/ca-certificates.crt")
     for program in "$work"/root/usr/bin/*; do
         unshare --map-root-user --root "$work/root" "/usr/bin/${program##*/}" --version
     done
