@@ -20,7 +20,7 @@ import tarfile
 from pathlib import Path
 from typing import Any
 
-from materials import documents, output
+from materials import Component, documents, output
 from version import checked
 
 PROGRAMS = ("assentd", "assent", "assent-verify", "assent-gateway", "assent-console")
@@ -102,6 +102,10 @@ def layer(programs: Path, version: str) -> bytes:
     files.folder("data", USER)
     texts = documents(programs, version)
     bill = json.loads(texts["sbom.cdx.json"])
+    # Scanners match advisories by name and version, not by hash.
+    libc, libc_version = platform.libc_ver()
+    if libc == "glibc":
+        bill["components"].append(Component("generic", libc, libc_version, "LGPL-2.1-or-later", []).entry())
     for name, content in from_host.items():
         digest = hashlib.sha256(content).hexdigest()
         bill["components"].append({"type": "file", "name": name, "hashes": [{"alg": "SHA-256", "content": digest}]})

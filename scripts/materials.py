@@ -41,6 +41,16 @@ class Component:
     licence: str
     texts: list[str]
 
+    def entry(self) -> dict[str, Any]:
+        """The component as CycloneDX lists it."""
+        return {
+            "type": "library",
+            "name": self.name,
+            "version": self.version,
+            "purl": f"pkg:{self.kind}/{self.name}@{self.version.replace('+', '%2B')}",
+            "licenses": [{"expression": self.licence}],
+        }
+
 
 def output(*command: str) -> str:
     return subprocess.run(command, cwd=ROOT, check=True, capture_output=True, text=True).stdout
@@ -118,19 +128,9 @@ def documents(programs: Path, version: str) -> dict[str, str]:
     components = sorted(
         crates() + console_libraries() + runtimes(programs / "assentd"), key=lambda it: (it.name, it.version)
     )
-    listed: list[dict[str, Any]] = []
+    listed = [it.entry() for it in components]
     users: dict[str, list[str]] = {}
     for it in components:
-        purl = f"pkg:{it.kind}/{it.name}@{it.version.replace('+', '%2B')}"
-        listed.append(
-            {
-                "type": "library",
-                "name": it.name,
-                "version": it.version,
-                "purl": purl,
-                "licenses": [{"expression": it.licence}],
-            }
-        )
         for text in it.texts:
             users.setdefault(text.strip("\n"), []).append(f"{it.name} {it.version} ({it.licence})\n")
     about = {"component": {"type": "application", "name": "assent", "version": version}}
