@@ -5,9 +5,10 @@
 
 FILE becomes an OCI archive, which `ctr images import`, `podman load`, `docker load` and `skopeo copy oci-archive:FILE` take. PROGRAMS has
 the programs, built with `make dist` or `make release`. The image gets this system's C library, and Mozilla's CA certificates
-or those in the file ASSENT_IMAGE_CA_FILE. The same programs give the same image.
+or those in the file ASSENT_IMAGE_CA_FILE. The same inputs give the same image.
 """
 
+import base64
 import gzip
 import hashlib
 import io
@@ -15,6 +16,8 @@ import json
 import os
 import platform
 import re
+import shutil
+import ssl
 import sys
 import tarfile
 from pathlib import Path
@@ -29,6 +32,7 @@ AUTHORITIES = "/etc/ssl/certs/ca-certificates.crt"
 MOZILLA_AUTHORITIES = Path("/usr/share/ca-certificates/mozilla")
 # The licences of the files that come from the build host, where Debian keeps them.
 HOST_NOTICES = [Path("/usr/share/doc", name, "copyright") for name in ("libc6", "ca-certificates")]
+HOST_NOTICES += [Path("/usr/share/common-licenses", name) for name in ("LGPL-2.1", "MPL-2.0")]
 USER = 65532
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
@@ -74,17 +78,45 @@ def destinations(shared: set[str]) -> dict[str, str]:
     return {path if "/ld-" in path else str(directory / Path(path).name): path for path in sorted(shared)}
 
 
+def certificates(file: Path) -> list[str]:
+    """The certificates of a PEM file, reformatted, because rustls silently skips one that is indented or follows a BOM."""
+    try:
+        text = file.read_text(encoding="latin-1")
+        bodies = re.findall("-----BEGIN CERTIFICATE-----([^-]*)-----END CERTIFICATE-----", text)
+        if not bodies or len(bodies) != text.count("-----BEGIN"):
+            raise ValueError("it must contain only complete PEM certificates, in ASCII or UTF-8")
+        found = [ssl.DER_cert_to_PEM_cert(base64.b64decode(body)) for body in bodies]
+        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata="".join(found))
+    except (OSError, ValueError) as error:
+        raise SystemExit(f"cannot read CA certificates from {file.absolute()}: {error}") from None
+    return found
+
+
 def authorities() -> bytes:
-    """The image's CA certificates. The host's own bundle is not used, because it can include private CAs, such as a proxy's."""
-    chosen = os.environ.get("ASSENT_IMAGE_CA_FILE")
-    files = [Path(chosen)] if chosen else sorted(MOZILLA_AUTHORITIES.glob("*.crt"))
-    bundle = b"".join(file.read_bytes() for file in files if file.is_file())
-    if b"-----BEGIN CERTIFICATE-----" not in bundle or b"PRIVATE KEY-----" in bundle:
+    """The image's CA certificates. By default, those of Mozilla that the host trusts: its bundle can also have private CAs."""
+    if chosen := os.environ.get("ASSENT_IMAGE_CA_FILE"):
+        return "".join(certificates(Path(chosen).expanduser())).encode()
+    public = {found for file in MOZILLA_AUTHORITIES.glob("*.crt") for found in certificates(file)}
+    trusted = public and public.intersection(certificates(Path(AUTHORITIES)))
+    if not trusted:
         raise SystemExit(
-            f"the image needs PEM certificates, without private keys, in {chosen or MOZILLA_AUTHORITIES}: "
-            "set ASSENT_IMAGE_CA_FILE to such a file, or unset it and install Debian's ca-certificates"
+            "the image needs CA certificates: install Debian's ca-certificates, or set ASSENT_IMAGE_CA_FILE"
         )
-    return bundle
+    return "".join(sorted(trusted)).encode()
+
+
+def host_packages() -> list[Component]:
+    """The Debian packages that files come from. Scanners match advisories by name and version, not by hash."""
+    if not shutil.which("dpkg-query"):
+        return []
+    licences = {"libc6": "LGPL-2.1-or-later"}
+    if not os.environ.get("ASSENT_IMAGE_CA_FILE"):
+        licences["ca-certificates"] = "MPL-2.0"
+    kind = f"deb/{platform.freedesktop_os_release()['ID']}"
+    return [
+        Component(kind, name, output("dpkg-query", "--show", "--showformat=${Version} ", name).split()[0], licence, [])
+        for name, licence in licences.items()
+    ]
 
 
 def layer(programs: Path, version: str) -> bytes:
@@ -102,10 +134,7 @@ def layer(programs: Path, version: str) -> bytes:
     files.folder("data", USER)
     texts = documents(programs, version)
     bill = json.loads(texts["sbom.cdx.json"])
-    # Scanners match advisories by name and version, not by hash.
-    libc, libc_version = platform.libc_ver()
-    if libc == "glibc":
-        bill["components"].append(Component("generic", libc, libc_version, "LGPL-2.1-or-later", []).entry())
+    bill["components"] += [package.entry() for package in host_packages()]
     for name, content in from_host.items():
         digest = hashlib.sha256(content).hexdigest()
         bill["components"].append({"type": "file", "name": name, "hashes": [{"alg": "SHA-256", "content": digest}]})

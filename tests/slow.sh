@@ -51,7 +51,7 @@ python_frameworks() {
 
 # Checks that the image is reproducible, that skopeo accepts it, that it trusts only Mozilla's CAs, and that each binary starts with only its files.
 image() {
-    local work=$target/image layer program
+    local work=$target/image bundle=$target/image/root/etc/ssl/certs/ca-certificates.crt layer program
     need_user_namespaces
     has skopeo || apt_install skopeo
     build_release
@@ -63,7 +63,8 @@ image() {
     skopeo copy "oci-archive:$work/first.tar" "dir:$work/blobs"
     layer=$(skopeo inspect --format '{{index .Layers 0}}' "dir:$work/blobs")
     tar --extract --no-same-owner --file "$work/blobs/${layer#sha256:}" --directory "$work/root"
-    cmp <(sort /usr/share/ca-certificates/mozilla/*.crt) <(sort "$work/root/etc/ssl/certs/ca-certificates.crt")
+    [[ -s $bundle && -z $(comm -13 <(sort -u /usr/share/ca-certificates/mozilla/*.crt) <(sort -u "$bundle")) ]] ||
+        { echo "the image must trust Mozilla's CAs and no others" >&2 && exit 1; }
     for program in "$work"/root/usr/bin/*; do
         unshare --map-root-user --root "$work/root" "/usr/bin/${program##*/}" --version
     done
