@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 import warnings
 from pathlib import Path
@@ -34,6 +35,32 @@ def test_without_the_program_nothing_runs(own_node: Path, monkeypatch: pytest.Mo
     with pytest.raises(Undecided, match="not on the PATH"):
         Assent.local().tool(name="look_up")(lambda: ran.append(1))()
     assert ran == []
+
+
+def test_a_failed_start_reports_the_message_of_the_cli(own_node: Path) -> None:
+    own_node.touch()
+    with pytest.raises(Undecided, match=r"started: cannot use the directory [^{}]*$"):
+        Assent.local().check("look_up", {})
+
+
+@pytest.mark.parametrize(
+    ("script", "mode", "reason"),
+    [
+        ("""printf '%s\\n' warning '{"error":"a \\"b\\""}' >&2""", 0o755, 'warning\na "b"$'),
+        ("echo 'error: usage' >&2", 0o755, "error: usage$"),
+        ("", 0o755, ".*assent exited with status 2$"),
+        ("", 0o644, ".*Permission denied"),
+    ],
+)
+def test_a_failed_start_reports_its_cause(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, script: str, mode: int, reason: str
+) -> None:
+    (tmp_path / "assent").write_text(f"#!/bin/sh\n{script}\nexit 2\n")
+    (tmp_path / "assent").chmod(mode)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    with pytest.raises(Undecided) as failed:
+        Assent.local().check("look_up", {})
+    assert re.match(f"the local node cannot be started: {reason}", failed.value.message)
 
 
 def test_an_outcome_that_the_node_misses_withholds_the_result(own_node: Path, monkeypatch: pytest.MonkeyPatch) -> None:

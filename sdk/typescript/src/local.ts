@@ -1,9 +1,9 @@
 // The user's own node, which `assent mcp` shares: `assent local` starts it when it does not run, and says how it is reached.
 
-import { execFile } from "node:child_process";
+import { execFile, type ExecFileException } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
-import { isAbsolute, join } from "node:path";
+import { basename, isAbsolute, join } from "node:path";
 import { promisify } from "node:util";
 import { readPlace } from "./config.js";
 import { NotDecided } from "./errors.js";
@@ -65,14 +65,24 @@ export function environmentCheck(environment: string): Precondition {
   };
 }
 
+/** The reason why `assent --json` failed. Its errors are JSON lines; its warnings and usage errors are plain text. */
+function reasonOf(program: string, { code, signal, stderr, message }: ExecFileException): string {
+  if (code === "ENOENT" && basename(program) === program) return `${program} must be on the PATH`;
+  if (code === "EACCES") return `cannot run ${program}: permission denied (EACCES)`;
+  if (code === "ABORT_ERR") return `${program} timed out after ${STARTS_WITHIN_MS / 1000} seconds`;
+  if (typeof code === "string") return message;
+  const lines = `${stderr ?? ""}`.trim().split("\n");
+  const reported = lines.map(line => inspected(() => JSON.parse(line).error) ?? line).join("\n");
+  return reported || `${program} exited with ${signal ?? `status ${code}`}`;
+}
+
 /** Starts the node if it does not run, gives the environment a first policy, and says where the node is. `program` is `assent`, or the path to it. */
 export async function localPlace(program: string, environment: string): Promise<Place> {
   const signal = AbortSignal.timeout(STARTS_WITHIN_MS);
   const { stdout } = await promisify(execFile)(program, ["--json", "local", "--environment", environment], {
     signal,
-  }).catch((error: unknown) => {
-    const why = error instanceof Error ? error.message.trim() : String(error);
-    throw new Error(`cannot start the local node (${program} must be on the PATH): ${why}`);
+  }).catch((error: ExecFileException) => {
+    throw new Error(`cannot start the local node: ${reasonOf(program, error)}`);
   });
   const { config, token_file: tokenFile } = JSON.parse(stdout) as { config: string; token_file: string };
   return readPlace(config, { tokenFile });

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
@@ -63,4 +63,29 @@ test("without the program there is no node, and the error says why", async () =>
     assert.fail(),
   );
   await assert.rejects(read({}), /did not run.*no-such-assent must be on the PATH/);
+});
+
+test("a failed start reports the message of the CLI", async t => {
+  process.env.XDG_DATA_HOME = join(folder, "file");
+  t.after(() => (process.env.XDG_DATA_HOME = folder));
+  writeFileSync(process.env.XDG_DATA_HOME, "");
+  await assert.rejects(Assent.local({ program: program("assent") }), {
+    message: /^cannot start the local node: cannot use the directory [^{}]*$/,
+  });
+});
+
+test("a failed start reports its cause, and does not blame the PATH", async () => {
+  const fake = join(folder, "fake");
+  for (const [script, mode, reason] of [
+    [String.raw`printf '%s\n' warning '{"error":"a \"b\""}' >&2`, 0o755, 'warning\na "b"'],
+    ["echo 'error: usage' >&2", 0o755, "error: usage"],
+    ["", 0o755, `${fake} exited with status 2`],
+    ["kill $$", 0o755, `${fake} exited with SIGTERM`],
+    ["", 0o644, `cannot run ${fake}: permission denied (EACCES)`],
+  ]) {
+    writeFileSync(fake, `#!/bin/sh\n${script}\nexit 2\n`, { mode });
+    await assert.rejects(Assent.local({ program: fake }), { message: `cannot start the local node: ${reason}` });
+    rmSync(fake);
+  }
+  await assert.rejects(Assent.local({ program: fake }), { message: /node: spawn .*fake ENOENT$/ });
 });

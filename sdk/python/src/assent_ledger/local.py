@@ -93,6 +93,8 @@ class LocalNode:
     def _wake(self) -> None:
         # A wheel with the programs puts them beside the interpreter, which need not be on the PATH.
         program = shutil.which("assent") or shutil.which("assent", path=sysconfig.get_path("scripts"))
+        # Running a file that is not executable reports the permission error.
+        program = program or shutil.which("assent", os.F_OK)
         if program is None:
             raise Undecided("UNREACHABLE", "the program `assent`, which starts the local node, is not on the PATH")
         command = [program, "--json", "local", "--environment", self._environment]
@@ -105,11 +107,20 @@ class LocalNode:
         except (OSError, subprocess.TimeoutExpired) as error:
             raise Undecided("UNREACHABLE", f"the local node cannot be started: {error}") from error
         if woken.returncode:
-            raise Undecided("UNREACHABLE", f"the local node cannot be started: {woken.stderr.strip()}")
+            reason = "\n".join(map(_message, woken.stderr.strip().split("\n")))
+            reason = reason or f"{program} exited with status {woken.returncode}"
+            raise Undecided("UNREACHABLE", f"the local node cannot be started: {reason}")
 
     def _read(self) -> Nodes:
         folder = data_folder()
         return read(folder / "client.toml", token_file=folder / "agent.token")
+
+
+def _message(line: str) -> str:
+    """The text of a line on the standard error of `assent --json`: errors are JSON, warnings and usage errors are not."""
+    with suppress(ValueError, TypeError, KeyError):
+        return str(json.loads(line)["error"])
+    return line
 
 
 def read_state(name: str) -> bytes:
