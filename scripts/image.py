@@ -23,7 +23,7 @@ import tarfile
 from pathlib import Path
 from typing import Any
 
-from materials import Component, documents, output
+from materials import PRODUCT, Component, documents, output
 from version import checked
 
 PROGRAMS = ("assentd", "assent", "assent-verify", "assent-gateway", "assent-console")
@@ -134,10 +134,12 @@ def layer(programs: Path, version: str) -> bytes:
     files.folder("data", USER)
     texts = documents(programs, version)
     bill = json.loads(texts["sbom.cdx.json"])
-    bill["components"] += [package.entry() for package in host_packages()]
+    added = [package.entry() for package in host_packages()]
     for name, content in from_host.items():
-        digest = hashlib.sha256(content).hexdigest()
-        bill["components"].append({"type": "file", "name": name, "hashes": [{"alg": "SHA-256", "content": digest}]})
+        hashes = [{"alg": "SHA-256", "content": hashlib.sha256(content).hexdigest()}]
+        added.append({"type": "file", "bom-ref": name, "name": name, "hashes": hashes})
+    bill["components"] += added
+    next(it for it in bill["dependencies"] if it["ref"] == PRODUCT)["dependsOn"] += [it["bom-ref"] for it in added]
     for name, text in (texts | {"sbom.cdx.json": json.dumps(bill, indent=1)}).items():
         files.file(f"usr/share/doc/assent/{name}", text.encode())
     for notice in filter(Path.exists, HOST_NOTICES):

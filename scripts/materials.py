@@ -13,6 +13,8 @@ from typing import Any
 from version import ROOT, checked
 
 LICENCE_FILE = re.compile(r"licen[cs]e|copying|copyright|notice", re.IGNORECASE)
+# The `bom-ref` of Assent itself, which includes the workspace's crates.
+PRODUCT = "assent"
 # The C and C++ libraries inside crates. Crate: name, licence, a header with the version if the crate's version lacks it, licence files.
 BUNDLED = {
     "aws-lc-sys": (
@@ -41,13 +43,18 @@ class Component:
     licence: str
     texts: list[str]
 
+    @property
+    def purl(self) -> str:
+        return f"pkg:{self.kind}/{self.name}@{self.version.replace('+', '%2B')}"
+
     def entry(self) -> dict[str, Any]:
         """The component as CycloneDX lists it."""
         return {
             "type": "library",
+            "bom-ref": self.purl,
             "name": self.name,
             "version": self.version,
-            "purl": f"pkg:{self.kind}/{self.name}@{self.version.replace('+', '%2B')}",
+            "purl": self.purl,
             "licenses": [{"expression": self.licence}],
         }
 
@@ -71,25 +78,29 @@ def standard_texts(licence: str) -> list[str]:
     return [read_licence(file) if file.exists() else f"https://spdx.org/licenses/{file.name}" for file in files]
 
 
-def crates() -> list[Component]:
-    """The crates of the programs on this platform, each followed by the library that it bundles."""
+def crates() -> tuple[list[Component], dict[str, set[str]]]:
+    """The crates of the programs on this platform with the libraries that they bundle, and each crate's dependencies by `bom-ref`."""
     packages = [f"--package=assent-{name}" for name in ("node", "client", "verifier", "gateway", "console")]
     options = ["--locked", "--features=assent-verifier/replay"]
-    tree = output("cargo", "tree", *options, *packages, "--edges=normal", "--prefix=none")
-    used = set(re.findall(r"^(\S+) v(\S+)", tree, re.MULTILINE))
+    tree = output("cargo", "tree", *options, *packages, "--edges=normal", "--prefix=depth")
+    rows = re.findall(r"^(\d+)(\S+) v(\S+)", tree, re.MULTILINE)
+    refs = {(name, version): PRODUCT for _, name, version in rows}
+    graph: dict[str, set[str]] = {PRODUCT: set()}
     host = output("rustc", "--print", "host-tuple").strip()
     metadata = json.loads(output("cargo", "metadata", *options, "--format-version=1", f"--filter-platform={host}"))
     found = []
     for package in metadata["packages"]:
         name, version, directory = package["name"], package["version"], Path(package["manifest_path"]).parent
-        if (name, version) not in used or not package["source"]:
+        if (name, version) not in refs or not package["source"]:
             continue
         licence = re.sub(" ?/ ?", " OR ", package["license"])
         # Below the top of a -sys crate are also the licences of code that is not compiled.
         files = sorted(directory.glob("*" if name in BUNDLED else "**/*"))
         files = [file for file in files if file.is_file() and LICENCE_FILE.match(file.name) and file.suffix != ".rs"]
         texts = [read_licence(file) for file in files] or standard_texts(licence)
-        found.append(Component("cargo", name, version, licence, texts))
+        crate = Component("cargo", name, version, licence, texts)
+        found.append(crate)
+        refs[name, version], graph[crate.purl] = crate.purl, set()
         if name in BUNDLED:
             library, licence, header, paths = BUNDLED[name]
             if header:
@@ -100,7 +111,12 @@ def crates() -> list[Component]:
             found.append(
                 Component("generic", library, version, licence, [read_licence(directory / path) for path in paths])
             )
-    return found
+            graph[crate.purl].add(found[-1].purl)
+    ancestors = [PRODUCT]
+    for depth, name, version in rows:
+        ancestors[int(depth) + 1 :] = [refs[name, version]]
+        graph[ancestors[-2]] |= {ancestors[-1]} - {PRODUCT}
+    return found, graph
 
 
 def console_libraries() -> list[Component]:
@@ -125,16 +141,25 @@ def runtimes(node: Path) -> list[Component]:
 
 def documents(programs: Path, version: str) -> dict[str, str]:
     """The files that accompany the programs, by name."""
-    components = sorted(
-        crates() + console_libraries() + runtimes(programs / "assentd"), key=lambda it: (it.name, it.version)
-    )
+    from_cargo, graph = crates()
+    others = console_libraries() + runtimes(programs / "assentd")
+    graph[PRODUCT] |= {it.purl for it in others}
+    components = sorted(from_cargo + others, key=lambda it: (it.name, it.version))
     listed = [it.entry() for it in components]
     users: dict[str, list[str]] = {}
     for it in components:
         for text in it.texts:
             users.setdefault(text.strip("\n"), []).append(f"{it.name} {it.version} ({it.licence})\n")
-    about = {"component": {"type": "application", "name": "assent", "version": version}}
-    bill = {"bomFormat": "CycloneDX", "specVersion": "1.5", "version": 1, "metadata": about, "components": listed}
+    commit = output("git", "describe", "--always", "--dirty", "--abbrev=40", "--exclude=*").strip()
+    product = {"type": "application", "bom-ref": PRODUCT, "name": "assent", "version": version}
+    bill = {
+        "bomFormat": "CycloneDX",
+        "specVersion": "1.5",
+        "version": 1,
+        "metadata": {"component": {**product, "properties": [{"name": "assent:commit", "value": commit}]}},
+        "components": listed,
+        "dependencies": [{"ref": ref, "dependsOn": sorted(graph[ref])} for ref in sorted(graph)],
+    }
     sections = [f"\n{'=' * 100}\n{''.join(names)}{'-' * 100}\n{text}\n" for text, names in users.items()]
     return {
         "LICENSE": (ROOT / "LICENSE").read_text(),

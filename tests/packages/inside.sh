@@ -21,6 +21,7 @@ for document in {"$archive",venv/share/doc/assent}/{THIRD-PARTY-LICENSES.txt,sbo
     python -c 'import sys; text = open(sys.argv[1]).read(); sys.exit(not all(name in text for name in sys.argv[2:]))' \
         "$document" tokio rocksdb jemalloc sqlite libstdcxx preact lucide-static
 done
+python /tests/packages/sbom.py {"$archive",venv/share/doc/assent}/sbom.cdx.json /packages/*.cdx.json
 
 venv/bin/python /tests/manual/quick_start.py venv/bin
 PYTHONPATH=/tests/manual venv/bin/python /tests/packages/console.py "$archive"
