@@ -49,7 +49,8 @@ python_frameworks() {
     sdk/python/check.sh "$target/python" "$debug" --frameworks "$@"
 }
 
-# Checks that the image is reproducible, that skopeo accepts it, that it trusts only Mozilla's CAs, and that each binary starts with only its files.
+# Checks that the image is reproducible, that skopeo accepts it, that it trusts only Mozilla's CAs, that its SBOM is complete, and that each binary
+# starts with only its files.
 image() {
     local work=$target/image bundle=$target/image/root/etc/ssl/certs/ca-certificates.crt layer program
     need_user_namespaces
@@ -65,6 +66,8 @@ image() {
     tar --extract --no-same-owner --file "$work/blobs/${layer#sha256:}" --directory "$work/root"
     [[ -s $bundle && -z $(comm -13 <(sort -u /usr/share/ca-certificates/mozilla/*.crt) <(sort -u "$bundle")) ]] ||
         { echo "the image must trust Mozilla's CAs and no others" >&2 && exit 1; }
+    python3 tests/packages/sbom.py "$work/root/usr/share/doc/assent/sbom.cdx.json"
+    ASSENT_IMAGE_ROOT=$work/root PYTHONPATH=scripts python3 -B tests/packages/test_image.py
     for program in "$work"/root/usr/bin/*; do
         unshare --map-root-user --root "$work/root" "/usr/bin/${program##*/}" --version
     done
