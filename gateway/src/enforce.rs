@@ -259,8 +259,12 @@ impl Enforcer {
     ) -> CallResult {
         let (status, has_output, text) = match result {
             Ok(output) => (v1::Completion::Success, true, output.get().to_owned()),
-            Err(Failure { may_have_run, message, output }) => {
-                let status = if may_have_run { v1::Completion::Unknown } else { v1::Completion::Failure };
+            Err(Failure { may_have_run, is_presumed, message, output }) => {
+                let status = match (may_have_run, is_presumed) {
+                    (true, _) => v1::Completion::Unknown,
+                    (false, true) => v1::Completion::PresumedFailure,
+                    (false, false) => v1::Completion::Failure,
+                };
                 match output {
                     Some(output) => (status, true, raw(&FailureRecord { message, output }).get().to_owned()),
                     None => (status, false, message),
@@ -290,7 +294,11 @@ impl Enforcer {
         }
         let record = has_output.then_some(&shown).and_then(|shown| serde_json::from_str::<FailureRecord>(shown).ok());
         let (message, output) = record.map_or((shown, None), |record| (record.message, Some(record.output)));
-        CallResult::Failed(Failure { may_have_run: status == v1::Completion::Unknown, message, output })
+        CallResult::Failed(Failure {
+            may_have_run: status == v1::Completion::Unknown,
+            output,
+            ..Failure::not_done(message)
+        })
     }
 }
 

@@ -12,6 +12,8 @@ pub struct GatewayError(pub String);
 pub struct Failure {
     /// Whether the call may have had an effect: `unknown` rather than `failed`.
     pub may_have_run: bool,
+    /// Whether only a service's response suggests that the call had no effect. It is then `failed`, but keeps its amount.
+    pub is_presumed: bool,
     /// The cause, for the agent and the record.
     pub message: String,
     /// Whatever the tool returned all the same, such as an error page or standard output.
@@ -21,7 +23,12 @@ pub struct Failure {
 impl Failure {
     /// The call definitely had no effect.
     pub fn not_done(message: impl Into<String>) -> Failure {
-        Failure { may_have_run: false, message: message.into(), output: None }
+        Failure { may_have_run: false, is_presumed: false, message: message.into(), output: None }
+    }
+
+    /// A service refused the call, which does not prove that it had no effect.
+    pub fn presumed(message: impl Into<String>) -> Failure {
+        Failure { is_presumed: true, ..Failure::not_done(message) }
     }
 
     /// The call may have had an effect.

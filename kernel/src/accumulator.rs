@@ -171,8 +171,8 @@ fn decode_all(bytes: &[u8]) -> Result<(Vec<Addition>, Vec<CounterCharge>), Codec
 const VERSION: u8 = 1;
 const VERSION_WITH_CHARGES: u8 = 2;
 
-// The tenant's bundle and the operator's baseline, in both passes of a call that is replaced.
-const _: () = assert!(4 * ACROSS_PER_TOOL_MAX <= ACCUMULATIONS_MAX);
+// The tenant's bundle and the operator's baseline, in both passes of a call that is replaced, each also as a pending amount.
+const _: () = assert!(8 * ACROSS_PER_TOOL_MAX <= ACCUMULATIONS_MAX);
 
 #[cfg(test)]
 mod tests {

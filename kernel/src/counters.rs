@@ -137,7 +137,7 @@ fn cap_status(
     };
     let used = holder.as_deref().map(|holder| {
         let counted = accumulator::Scope { tenant, environment, run_id: holder, subject: holder, now };
-        cap.used(counted.read(state, cap.key, cap.per, None))
+        cap.used(|key| counted.read(state, key, cap.per, None))
     });
     let (spent, returned) = used.as_ref().map(|used| (Amount::of(used), Amount::of(&used.negated()))).unzip();
     let midnight = Time((now.0 / DAY_MICROS + 1).saturating_mul(DAY_MICROS));

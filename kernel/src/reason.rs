@@ -150,6 +150,7 @@ reason_codes! {
     CapabilityGranted = 910, "CAPABILITY_GRANTED", "the capability was granted as a lease";
     Resumed = 911, "RESUMED", "the call continues an identical call that was suspended";
     ConfirmAtKeyboard = 912, "CONFIRM_AT_KEYBOARD", "the call may run only if the person at the keyboard confirms it, which is not an approver's vote";
+    FailurePresumed = 913, "FAILURE_PRESUMED", "the executor inferred the failure from the service's response, so the call's amount stays charged";
 }
 
 impl ReasonCode {
@@ -245,7 +246,7 @@ mod tests {
             170, 171, 172, 173, 174, 175, 180, 181, 182, 183, 184, 190, 191, 192, 193, 194, 195, 196, 197, 198, 199,
             200, 201, 202, 203, 204, 205, 206, 207, 208, 210, 211, 220, 221, 300, 301, 305, 308, 310, 315, 316, 320,
             330, 331, 335, 336, 400, 401, 402, 403, 404, 405, 500, 600, 601, 602, 603, 604, 605, 800, 801, 802, 803,
-            850, 851, 900, 901, 902, 903, 904, 905, 906, 907, 908, 909, 910, 911, 912,
+            850, 851, 900, 901, 902, 903, 904, 905, 906, 907, 908, 909, 910, 911, 912, 913,
         ];
         assert!(ReasonCode::ALL.iter().map(|c| c.number()).eq(frozen));
     }

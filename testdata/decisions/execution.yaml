@@ -141,6 +141,13 @@ scenarios:
       - {evaluate: {tool: note.write, args: {id: 1}, run: r1}, save: one, expect: {verdict: allow}}
       - {redeem: {decision: one}, save: first, expect: {verdict: allow}}
       - {repeat: {step: first}, expect: {verdict: allow, codes: [REDEEMED], replayed: true}}
+  - name: a-presumed-failure-ends-its-call
+    bundle: bundles/world.yaml
+    observe: soft
+    steps:
+      - {evaluate: {tool: note.write, args: {id: 1}, run: r1}, save: one, expect: {verdict: allow}}
+      - {redeem: {decision: one}, expect: {verdict: allow}}
+      - {complete: {decision: one, status: presumed-failure}, expect: {verdict: allow, codes: [REDEEMED, FAILURE_PRESUMED], run: {id: r1, open_intents: 0}}}
   - name: suspended-and-resumed-for-its-end-user
     bundle: bundles/world.yaml
     observe: soft

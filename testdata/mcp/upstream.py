@@ -236,6 +236,9 @@ class Handler(BaseHTTPRequestHandler):
             self.head(200, {"content-type": "text/event-stream"})
         if how in ("hang", "hang-stream"):
             return self.hang()
+        if how == "redirect":
+            log("redirected a call")
+            return self.head(307, {"location": f"/mcp?again={uuid.uuid4().hex}"}, b"")
         if how in ("long", "stream"):
             self.wfile.write(b"data: ") if how == "stream" else self.head(200, {"content-type": "application/json"})
             write_long(message, self.wfile.write)

@@ -30,7 +30,6 @@ def first_decision(page: Page, shell: Shell) -> None:
     expect_shown(shell.run(page.take("sh")), page.take("text"))
     expect(shell.run(page.take("sh")), "tickets.get")
     expect((shell.directory / "entry-15.tlog-proof").read_text(), "index 15")
-    wait_for_archive(shell)
     verified = shell.run(page.take("sh"))
     expect_shown(verified, page.take("text"))
     expect(verified, "acme")

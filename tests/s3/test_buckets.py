@@ -212,7 +212,7 @@ class RealServer(AnyServer):
             self.troubled("write-once storage")
             for _ in range(10):
                 self.decide(50)
-                self.assent("seal", may_fail=True)
+                self.assent("--deadline", "2", "seal", may_fail=True)
             print("\n" + self.assent("anchor", "status"), end="")
             self.assertEqual(int(self.status()["anchored_size"]), before)
             self.assertGreater(max(self.metric("anchor_backlog")), 500)

@@ -11,6 +11,7 @@ use assent_ledger::signing::parse_fingerprint;
 
 use crate::args::UsageError;
 use crate::finding::{Finding, Kind};
+use crate::terminal::counted;
 use crate::words::Words;
 
 /// By tenant, the fingerprints of its first key and of the keys of recoveries that the reader accepts.
@@ -50,7 +51,11 @@ pub fn describe(tenant: &str, TrustAnchor { fingerprint, subject, is_recovery, .
 }
 
 pub fn totals(summary: &SignatureSummary) -> String {
-    format!("{} signed votes verified, {} votes in favour unsigned", summary.signed_votes, summary.unsigned_votes)
+    format!(
+        "{} verified, {} in favour unsigned",
+        counted(summary.signed_votes, "signed vote"),
+        counted(summary.unsigned_votes, "vote")
+    )
 }
 
 /// The note for a tenant without pins.

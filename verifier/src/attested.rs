@@ -13,6 +13,7 @@ use crate::attesters::Attestation;
 use crate::finding::{Finding, Kind};
 use crate::layout::{LedgerDir, read_capped};
 use crate::span::NOTICES_MAX;
+use crate::terminal::counted;
 use crate::walk::Walker;
 
 /// How far an outsider's clock may be behind the ledger's.
@@ -69,7 +70,9 @@ impl Walker<'_> {
         let count = self.attestations.left.partition_point(|name| name.size <= size);
         self.attestations.left.drain(..count);
         if count > 0 {
-            self.coverage.not_checked.push(format!("{count} attestations of expired spans up to size {size}"));
+            self.coverage
+                .not_checked
+                .push(format!("{} of expired spans up to size {size}", counted(count, "attestation")));
         }
         self.coverage.attested.values_mut().for_each(|attested| attested.waiting_since = None);
     }
@@ -89,7 +92,8 @@ impl Walker<'_> {
         let Attestations { unknown, mut contradictions, .. } = core::mem::take(&mut self.attestations);
         if unknown > 0 {
             let note = format!(
-                "{unknown} attestations by third parties whose keys were not given (--witness, --time-authority)"
+                "{} by third parties whose keys were not given (--witness, --time-authority)",
+                counted(unknown, "attestation")
             );
             self.coverage.not_checked.push(note);
         }

@@ -8,6 +8,7 @@ use assent_ledger::hash::Hash;
 use crate::diagnose::{Evidence, Record, Source};
 use crate::finding::{Finding, Kind};
 use crate::layout::SpanDir;
+use crate::terminal::counted;
 
 /// All that is wrong, the first position first and the most specific kind first.
 pub(crate) fn classify(evidence: &Evidence<'_>) -> Vec<Finding> {
@@ -243,7 +244,8 @@ fn tenant_gaps(known: &Known<'_>, source: &Source) -> Vec<Finding> {
     {
         let exact = known.index.get(last).filter(|_| *count == expected + 1).map(|i| known.seq(*i));
         let kind = if source.present { Kind::TenantEntryWithheld } else { Kind::TenantBundleWithheld };
-        let detail = format!("the tenant map counts {count} entries of the tenant, but the archive has {expected}");
+        let detail =
+            format!("the tenant map counts {} of the tenant, but the archive has {expected}", counted(count, "entry"));
         let finding = Finding::new(kind, exact.unwrap_or(after), detail);
         let finding = if exact.is_some() { finding } else { finding.until(end) };
         findings.push(finding.at(source.path.clone()).of(source.id));

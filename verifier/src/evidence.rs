@@ -24,6 +24,7 @@ pub use self::task::Task;
 use crate::Verdict;
 use crate::args::{self, Format, UsageError};
 use crate::input::Input;
+use crate::terminal::counted;
 use crate::words::{Known, Words};
 
 /// Shown by `evidence --help`.
@@ -138,7 +139,8 @@ fn check_page(
     lines.extend(lines::signatures(task, &statement.selector.tenant, &page)?);
     lines.push(lines::maker(statement));
     let (origin, completeness) = (&proven.checkpoint.origin, lines::completeness(page.completeness, losses));
-    Ok((format!("{} entries of {origin} and their page; {completeness}", page.entries), lines))
+    let their = if page.entries == 1 { "its" } else { "their" };
+    Ok((format!("{} of {origin} and {their} page; {completeness}", counted(page.entries, "entry")), lines))
 }
 
 /// A directory from before page formats were versioned. A forger can relabel any directory as one, so the verdict never starts with `VALID`.

@@ -17,6 +17,7 @@ use crate::VerifyError;
 use crate::finding::{Finding, Kind};
 use crate::gaps::Gap;
 use crate::system::fs::File;
+use crate::terminal::counted;
 
 /// One receipt, as far as it matters for the comparison.
 #[derive(Debug, Clone, Copy)]
@@ -117,7 +118,7 @@ impl Receipts {
             let index = |seq| self.claims.partition_point(|claim| claim.seq < seq);
             let claims = self.claims.get(index(gap.positions.start)..index(gap.positions.end))?;
             let (count, first, last) = (claims.len(), claims.first()?.seq, claims.last()?.seq);
-            Some(format!("{count} receipts, for entries {first} to {last}: their spans have expired"))
+            Some(format!("{}, for entries {first} to {last}: their spans have expired", counted(count, "receipt")))
         })
     }
 

@@ -15,7 +15,7 @@ use crate::input::Beside;
 use crate::losses;
 use crate::payloads::Stats;
 use crate::receipts::Checked;
-use crate::terminal::printable;
+use crate::terminal::{counted, counted_as, printable};
 
 /// What was verified, by whose signatures, and what was not looked at.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -113,20 +113,20 @@ impl Report {
         let verdict = findings.iter().map(|f| f.kind.verdict()).find(|v| *v != Verdict::Valid);
         let Stats { ciphertexts, opened, absent_objects } = coverage.payloads;
         if opened < ciphertexts {
-            let unopened = ciphertexts - opened;
-            coverage
-                .not_checked
-                .push(format!("the contents of {unopened} payloads: no keys were given (--payload-keys)"));
+            let unopened = counted(ciphertexts - opened, "payload");
+            coverage.not_checked.push(format!("the contents of {unopened}: no keys were given (--payload-keys)"));
         }
         if absent_objects > 0 {
-            coverage
-                .not_checked
-                .push(format!("{absent_objects} payload objects that the manifests list and that are not here"));
+            coverage.not_checked.push(counted_as(
+                absent_objects,
+                "payload object that a manifest lists and that is not here",
+                "payload objects that the manifests list and that are not here",
+            ));
         }
         if coverage.expired.entries > 0 {
-            let (entries, tenants) = (coverage.expired.entries, coverage.expired.tenants.len());
-            let note =
-                format!("{entries} entries of {tenants} tenants in expired packs: only their leaf hashes were checked");
+            let (entries, tenants) =
+                (counted(coverage.expired.entries, "entry"), counted(coverage.expired.tenants.len(), "tenant"));
+            let note = format!("{entries} of {tenants} in expired packs: only their leaf hashes were checked");
             coverage.not_checked.push(note);
         }
         if coverage.tenant.is_some() {
@@ -182,31 +182,29 @@ impl Report {
         };
         line("ledger", &c.origin.as_ref().map_or_else(|| "unknown".to_owned(), ToString::to_string));
         let from = if c.spans > 0 { format!(", {} to {}", c.first_time, c.seal_time) } else { String::new() };
-        line(
-            "verified",
-            &format!("entries {} exclusive in {} spans{from}", self.verified_ranges(extent.resumed_at), c.spans),
-        );
+        let ranges = self.verified_ranges(extent.resumed_at);
+        line("verified", &format!("entries {ranges} exclusive in {}{from}", counted(c.spans, "span")));
         for (id, count) in &c.tenants {
-            line("tenant", &format!("{}: {count} entries", self.tenant(id)));
+            line("tenant", &format!("{}: {}", self.tenant(id), counted(count, "entry")));
         }
         for (key, spans) in &c.log_keys {
-            line("log key", &format!("{key}: {spans} spans"));
+            line("log key", &format!("{key}: {}", counted(spans, "span")));
         }
         for (name, spans) in &c.cosigners {
-            line("cosigner", &format!("{name}: {spans} spans"));
+            line("cosigner", &format!("{name}: {}", counted(spans, "span")));
         }
-        line("recorded", &format!("{} later entries commit to these checkpoints and manifests", c.references));
+        let references = counted_as(c.references, "later entry commits", "later entries commit");
+        line("recorded", &format!("{references} to these checkpoints and manifests"));
         if c.payloads.ciphertexts > 0 {
             line("payloads", &format!("{} committed to, {} opened", c.payloads.ciphertexts, c.payloads.opened));
         }
         for (name, Attested { count, size, time, delay_seconds_max, .. }) in
             c.attested.iter().filter(|(_, a)| a.count > 0)
         {
+            let count = counted(count, "attestation");
             line(
                 "attested",
-                &format!(
-                    "{name}: {count} attestations, up to size {size} at {time}, at most {delay_seconds_max} s after a seal"
-                ),
+                &format!("{name}: {count}, up to size {size} at {time}, at most {delay_seconds_max} s after a seal"),
             );
         }
         for (tenant, summary) in &c.signatures {

@@ -10,6 +10,7 @@ use assent_ledger::map::{TenantMap, TenantMapLeaf};
 use crate::content::{Content, State};
 use crate::finding::{Finding, Kind};
 use crate::layout::{SpanDir, read_capped};
+use crate::terminal::counted;
 
 /// Longest map path file, in bytes: six lines and at most 64 hashes.
 const MAP_BYTES_MAX: usize = 8192;
@@ -141,14 +142,16 @@ fn against_entries(
     if let Some(stated) = stated.filter(|_| sealed > count) {
         let exact = content.leaves.iter().position(|l| *l == stated.last).filter(|_| sealed == count + 1);
         let first = exact.map_or(span.start(), |i| span.start().saturating_add(i as u64));
-        let detail =
-            format!("the sealed tenant map counts {sealed} entries of the tenant, but the archive has {count}");
+        let detail = format!(
+            "the sealed tenant map counts {} of the tenant, but the archive has {count}",
+            counted(sealed, "entry")
+        );
         let there = span.has(&SpanObject::TenantBundle(*id));
         let kind = if there { Kind::TenantEntryWithheld } else { Kind::TenantBundleWithheld };
         let found = Finding::new(kind, first, detail).at(span.shown(&SpanObject::TenantBundle(*id))).of(*id);
         return Some(if exact.is_some() { found } else { found.until(span.end()) });
     }
     let map = if span.layout == Layout::Packed { SpanObject::Map } else { SpanObject::TenantMap(*id) };
-    let detail = format!("the sealed tenant map counts {sealed} entries, but the archive has {count}");
+    let detail = format!("the sealed tenant map counts {}, but the archive has {count}", counted(sealed, "entry"));
     Some(Finding::new(Kind::TenantMapMismatch, span.end() - 1, detail).at(span.shown(&map)).of(*id))
 }

@@ -1,9 +1,10 @@
-//! The terminal: makes untrusted text safe to print, and shows progress.
+//! The terminal: makes untrusted text safe to print, formats counts, and shows progress.
 
 use std::io::{self, IsTerminal as _, Write as _};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+pub use assent_calls::{counted, counted_as};
 use assent_evidence::is_hidden;
 
 const REDRAW_INTERVAL: Duration = Duration::from_millis(250);

@@ -96,7 +96,7 @@ async fn a_recent_run_replays_after_the_first_span_has_expired() {
     // A lifecycle rule removes the tenants' packs first, and later whole spans.
     assert!(expired.iter().filter(|span| fs::remove_file(span.join("pack-3")).is_ok()).count() > 0);
     ledger.assent("ledger", "export all --payload-keys", &["have expired"]).await;
-    ledger.verify(&format!("replay {ARCHIVE} --run recent"), 0, &[&from_base, "1 decisions"]).await;
+    ledger.verify(&format!("replay {ARCHIVE} --run recent"), 0, &[&from_base, "1 decision on"]).await;
     expired.iter().for_each(|span| fs::remove_dir_all(span).unwrap());
     ledger.run(Program::Assent, "--config client.toml --token-file acme.token export own", 1, &["--since"]).await;
     for _ in ["new", "resumed"] {
@@ -106,7 +106,7 @@ async fn a_recent_run_replays_after_the_first_span_has_expired() {
     ledger.assent("acme", &format!("{PREVIEW} --since 30d"), &["earlier entries have expired"]).await;
     ledger.verify(&format!("replay {ARCHIVE} --run long"), 0, &[&from_base, "2 decisions", "BUDGET"]).await;
     ledger
-        .verify(&format!("what-if {ARCHIVE} --bundle draft.yaml --tenant acme"), 22, &["3 calls", "1 have a different"])
+        .verify(&format!("what-if {ARCHIVE} --bundle draft.yaml --tenant acme"), 22, &["3 calls", "1 has a different"])
         .await;
     ledger.verify("replay anchors --root-key root.pub", 2, &["have expired", "key was not provided"]).await;
 

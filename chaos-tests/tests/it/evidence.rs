@@ -102,7 +102,7 @@ async fn a_tenants_auditor_selects_exactly_and_exports_a_verified_copy() {
 
     let evidence = format!("--token-file own.token evidence --tenant {TENANT} --because test --sign-with clerk.key");
     let [_, (seq, [since, id]), _, (_, [until, _])] = &calls[..] else { panic!() };
-    assert!(succeeds(&format!("{evidence} --decision {seq} one")).await.starts_with("1 entries"));
+    assert!(succeeds(&format!("{evidence} --decision {seq} one")).await.starts_with("1 entry and"));
     fails(&format!("{evidence} --decision {} part", &id[..13]), "has no decision").await;
     fails(&format!("{evidence} --decision 0 other"), "is not a decision").await;
     let period = succeeds(&format!("{evidence} --since {since} --until {until} period")).await;

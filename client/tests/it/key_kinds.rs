@@ -28,6 +28,19 @@ fn ambiguous_pair(directory: &Path) -> String {
 }
 
 #[test]
+fn a_root_key_without_a_node_needs_endorsements() {
+    let directory = tempfile::tempdir().unwrap();
+    ambiguous_pair(directory.path());
+    fs::write(directory.path().join("file"), "c2sp.org/tlog-proof@v1\nindex 0\n\nnote\n").unwrap();
+    for command in ["check-proof", "receipt verify"] {
+        for origin in ["", " --origin example.org/test"] {
+            let (code, error) = assent(directory.path(), &format!("{command} file --root-key root.pub{origin}"));
+            assert!(code == Some(2) && error.contains("--endorsements"), "{command}: {error}");
+        }
+    }
+}
+
+#[test]
 fn the_wrong_kind_of_key_is_named_and_never_printed() {
     let directory = tempfile::tempdir().unwrap();
     let secret = ambiguous_pair(directory.path());

@@ -139,6 +139,8 @@ pub struct ApprovalRef {
 pub struct Execution {
     /// The call's id, if it is not `decision_id`.
     pub call: Option<String>,
+    /// The numbers of its reason codes.
+    pub codes: Vec<u16>,
     /// The decision's position.
     #[serde(deserialize_with = "decimal")]
     pub decision: Option<u64>,

@@ -17,6 +17,9 @@ use crate::reference::{PayloadRef, Position};
 use crate::state::{CallState, Expiry};
 use crate::votes::{Validity, VoteMarks};
 
+/// The number of the reason code `FAILURE_PRESUMED`.
+const FAILURE_PRESUMED: u16 = 913;
+
 /// A call and its state. It dereferences to the [`Call`] with its decision, votes and payloads.
 ///
 /// The agent requested `decision.tool` with [`requested_arguments`](Self::requested_arguments). What ran, or would run, is
@@ -41,6 +44,9 @@ pub struct CallRecord {
     pub messages: Vec<PayloadRef>,
     /// How often it was resumed.
     pub resumptions: u32,
+    /// Whether its failure was only inferred from a service's response, so that its amount stays charged.
+    #[serde(default)]
+    pub is_failure_presumed: bool,
     /// The deadline of the latest idle state. A void call keeps it if a later entry can still name the call.
     pub(crate) until: Option<Time>,
     /// The payloads that its approval is about.
@@ -287,6 +293,7 @@ impl CallRecord {
             self.call.duration_ms = parts.reduce(u64::saturating_add);
         }
         self.call.payloads.extend(PayloadRef::of(entry));
+        self.is_failure_presumed = outcome.codes.contains(&FAILURE_PRESUMED);
         let state = match outcome.status.as_str() {
             "success" => CallState::Success,
             "failure" => CallState::Failure,

@@ -63,6 +63,7 @@ pub struct PendingRequest {
     method: String,
     pub(super) conversation: Conversation,
     call: Option<Box<RunningCall>>,
+    is_failure_presumed: bool,
 }
 
 struct RunningCall {
@@ -99,6 +100,21 @@ impl PendingRequest {
     /// Whether the request is a permitted call, whose outcome must be recorded.
     pub const fn is_call(&self) -> bool {
         self.call.is_some()
+    }
+
+    /// States whether only the server's response suggests that the request had no effect. Its failure then keeps the call's amount.
+    #[must_use]
+    pub fn with_presumed_failure(self, is_failure_presumed: bool) -> PendingRequest {
+        PendingRequest { is_failure_presumed, ..self }
+    }
+
+    fn failure_status(&self, may_have_run: bool) -> v1::Completion {
+        match self.is_failure_presumed && !may_have_run {
+            // A failed round leaves its call suspended, and each repetition would be free of charge.
+            true if self.call.as_ref().is_some_and(|call| call.permit.is_resumed()) => v1::Completion::Unknown,
+            true => v1::Completion::PresumedFailure,
+            false => failure_status(may_have_run),
+        }
     }
 
     /// An error response in the form that the client expects: a model reads the errors of tools.
@@ -186,7 +202,7 @@ impl Mediator {
     ) -> Result<Admission, Option<String>> {
         let pending = |call| {
             let (method, conversation) = (message.method.clone(), self.conversation.clone());
-            message.id.clone().map(|id| PendingRequest { id, method, conversation, call })
+            message.id.clone().map(|id| PendingRequest { id, method, conversation, call, is_failure_presumed: false })
         };
         let Some(call) = &message.call else { return Ok(Admission { replacement: None, pending: pending(None) }) };
         let rejected = |rejection: Rejection| {
@@ -269,7 +285,7 @@ impl Mediator {
             }
             // A tool may also pass on such an error of its client halfway, which must not return an amount.
             (_, Some(error)) if is_not_begun(error) && !permit.is_some_and(Permit::may_have_amount) => {
-                v1::Completion::Failure
+                v1::Completion::PresumedFailure
             }
             _ => v1::Completion::Unknown,
         };
@@ -313,23 +329,24 @@ impl Mediator {
         may_have_run: bool,
         page: &str,
     ) -> Result<String, String> {
-        self.record(&pending, failure_status(may_have_run), page).await
+        self.record(&pending, pending.failure_status(may_have_run), page).await
     }
 
     /// Records that a request has no response, and returns the error response for the client.
     pub async fn on_failure(&self, pending: PendingRequest, may_have_run: bool, cause: &str) -> String {
         let Some(call) = &pending.call else { return pending.error(&self.on_transport_error(cause.to_owned()).await) };
-        let output = match (may_have_run, call.is_harmless()) {
-            (false, _) => format!("The call did not run: {cause}."),
-            (true, true) => format!("The call failed: {cause}."),
-            (true, false) => format!(
+        let status = pending.failure_status(may_have_run);
+        let output = match (status, call.is_harmless()) {
+            (v1::Completion::Failure, _) => format!("The call did not run: {cause}."),
+            (v1::Completion::PresumedFailure, _) | (_, true) => format!("The call failed: {cause}."),
+            _ => format!(
                 "The outcome of the call is unknown: {cause}. It may have had its effect: do not repeat it, and tell the user."
             ),
         };
         // The cause may quote the server, so it is labelled and redacted like a result.
-        let shown = self.complete(call, failure_status(may_have_run), output).await;
+        let shown = self.complete(call, status, output).await;
         let shown = shown.unwrap_or_else(|error| self.unrecorded(error.to_string()));
-        let notice = call.permit.notice().filter(|_| may_have_run);
+        let notice = call.permit.notice().filter(|_| may_have_run || status == v1::Completion::Unknown);
         pending.error(&notice.map(|notice| format!("{shown} {notice}")).unwrap_or(shown))
     }
 

@@ -83,7 +83,7 @@ impl Ask for v1::SettleRequest {
         decisions_seq(self.seq)?;
         let status = match completion(self.status())? {
             // That nobody knows is said already.
-            Completion::Unknown | Completion::NotObserved | Completion::Suspended => {
+            Completion::Unknown | Completion::NotObserved | Completion::Suspended | Completion::PresumedFailure => {
                 return Err(wrong("status", "is not known", "success or failure"));
             }
             known => known,
@@ -109,6 +109,7 @@ fn completion(status: v1::Completion) -> Result<Completion, Malformed> {
         v1::Completion::Unknown => Ok(Completion::Unknown),
         v1::Completion::NotObserved => Ok(Completion::NotObserved),
         v1::Completion::Suspended => Ok(Completion::Suspended),
+        v1::Completion::PresumedFailure => Ok(Completion::PresumedFailure),
         v1::Completion::Unspecified => Err(wrong("status", "is missing", "success, failure or unknown")),
     }
 }

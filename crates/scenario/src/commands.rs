@@ -244,6 +244,7 @@ fn complete(step: &CompleteStep, saved: &BTreeMap<String, Answer>) -> Result<v1:
     let status = match step.status.as_deref() {
         None | Some("success") => v1::Completion::Success,
         Some("failure") => v1::Completion::Failure,
+        Some("presumed-failure") => v1::Completion::PresumedFailure,
         Some("unknown") => v1::Completion::Unknown,
         Some("suspended") => v1::Completion::Suspended,
         Some(_) => return Err(StepError::UnknownStatus),

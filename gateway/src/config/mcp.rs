@@ -47,6 +47,9 @@ pub struct McpSettings {
     /// A certificate authority that is trusted in addition to the system's.
     #[serde(default)]
     pub ca: Option<PathBuf>,
+    /// The HTTP statuses that the server returns only if a request had no effect.
+    #[serde(default)]
+    pub no_effect_statuses: Vec<u16>,
     /// The private networks in which it may be, instead of the gateway's.
     pub private_networks: Option<Networks>,
     /// Longest silence while a request is open. Default: 300.
@@ -68,6 +71,7 @@ impl McpSettings {
             ("headers", !self.headers.is_empty()),
             ("secret_headers", !self.secret_headers.is_empty()),
             ("oauth", self.oauth.is_some()),
+            ("no_effect_statuses", !self.no_effect_statuses.is_empty()),
             ("secrets", !self.secrets.is_empty()),
             ("ca", self.ca.is_some()),
             ("private_networks", self.private_networks.is_some()),

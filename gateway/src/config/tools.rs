@@ -70,7 +70,10 @@ pub struct HttpSettings {
     /// The origins that get the credentials, when an argument chooses the host.
     #[serde(default)]
     pub secret_origins: Vec<String>,
-    /// Other origins to which a redirect is followed, without credentials.
+    /// The statuses that the service returns only if a request had no effect.
+    #[serde(default)]
+    pub no_effect_statuses: Vec<u16>,
+    /// Other origins to which a redirect is followed, without credentials. A `GET` with effects follows only redirects to these.
     #[serde(default)]
     pub redirect_origins: Vec<String>,
     /// Response headers that the agent sees, in addition to those for paging.

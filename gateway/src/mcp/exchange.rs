@@ -256,7 +256,10 @@ impl Exchange {
             // The status passes, since a client starts a new session after a 404.
             Some(pending) => match Message::read(&text) {
                 Ok(message) if may_have_run && is_response => self.mediator.on_response(pending, &message).await,
-                _ => self.mediator.on_error_page(pending, may_have_run, &text).await.unwrap_or_else(|error| error),
+                _ => {
+                    let pending = pending.with_presumed_failure(!reply.has_no_effect);
+                    self.mediator.on_error_page(pending, may_have_run, &text).await.unwrap_or_else(|error| error)
+                }
             },
             None if !status.is_success() => self.mediator.on_transport_error(text).await,
             None => match self.landed(&text, is_response).await {
@@ -359,6 +362,7 @@ impl Exchange {
         let notice = self.alias.as_ref().filter(|_| needs_notice).map(|alias| alias.cancellation(&cause));
         let headers = for_method(&self.headers, "notifications/cancelled");
         let notified = notice.map(|notice| Box::pin(notify(&self.server, &self.mediator, headers, notice)));
+        let pending = pending.with_presumed_failure(failure.is_presumed);
         let answered = async {
             self.client.send(self.mediator.on_failure(pending, failure.may_have_run, &cause).await).await;
             self.client = Downstream::Closed;

@@ -37,6 +37,8 @@ pub struct Reply {
     pub headers: HeaderMap,
     /// Whether a stream that begins like one of HTTP+SSE is an error. No response would ever arrive on it.
     pub rejects_endpoint: bool,
+    /// Whether the status proves that the request had no effect.
+    pub has_no_effect: bool,
     source: Source,
     reader: Requester,
     /// An event that waits for the records of access tokens.
@@ -105,7 +107,15 @@ impl Reply {
     }
 
     fn of(status: StatusCode, headers: HeaderMap, source: Source) -> Reply {
-        Reply { status, headers, rejects_endpoint: false, source, reader: Requester::default(), held: None }
+        Reply {
+            status,
+            headers,
+            rejects_endpoint: false,
+            has_no_effect: false,
+            source,
+            reader: Requester::default(),
+            held: None,
+        }
     }
 
     /// The same reply, which also lacks the access tokens of other replicas. `sent` are the request's headers.
@@ -136,7 +146,18 @@ impl Reply {
             return Ok(());
         }
         tracing::warn!(server, status = self.status.as_u16(), "the server rejected the gateway's credentials");
-        Err(format!("{server} rejected the gateway's credentials ({})", self.status).into())
+        Err(self.failure(format!("{server} rejected the gateway's credentials ({})", self.status)))
+    }
+
+    /// The failure of a request that got this status.
+    pub fn failure(&self, message: String) -> Failure {
+        Failure { may_have_run: self.may_have_run(), is_presumed: !self.has_no_effect, ..Failure::not_done(message) }
+    }
+
+    /// Whether the request may have had an effect. A transport refuses with the listed statuses before it calls a tool; a 400 or 422 can carry a
+    /// tool's own error.
+    fn may_have_run(&self) -> bool {
+        !self.has_no_effect && !matches!(self.status.as_u16(), 401 | 403..=406 | 413 | 415 | 429)
     }
 
     /// Whether the server's transport refused the request before it called a tool. A result, or a stream that may hold one, outranks the status.
@@ -148,11 +169,13 @@ impl Reply {
         match Message::read(body).map(|message| message.kind) {
             Ok(Kind::Answer { result: Some(_), .. }) => false,
             // Some servers refuse an unknown session like this, and not with a 404.
-            Ok(Kind::Answer { id: None, error: Some(error), .. }) if self.status == StatusCode::BAD_REQUEST => {
+            Ok(Kind::Answer { id: None, error: Some(error), .. })
+                if self.status == StatusCode::BAD_REQUEST && !self.has_no_effect =>
+            {
                 serde_json::from_str(error).is_ok_and(|error: Error| matches!(error.code, -32000 | -32001 | -32600))
             }
             // A truncated or malformed result does not parse.
-            _ => !may_have_run(self.status) && !self.has_type("text/event-stream") && !body.contains(r#""result""#),
+            _ => !self.may_have_run() && !self.has_type("text/event-stream") && !body.contains(r#""result""#),
         }
     }
 
@@ -181,7 +204,7 @@ impl Reply {
                 let Some(event) = body.next().await? else { return Ok(None) };
                 if self.rejects_endpoint && event.is_endpoint {
                     tracing::warn!("an MCP request failed: {LEGACY_SERVER}");
-                    return Err(Failure::not_done(LEGACY_SERVER));
+                    return Err(Failure::presumed(LEGACY_SERVER));
                 }
                 self.rejects_endpoint &= event.data.is_empty();
                 Ok(Some(Event { data: cleaned(&body.secrets, &event.data), ..event }))
@@ -265,12 +288,6 @@ pub fn cleaned(secrets: &Secrets, text: &str) -> String {
     let text = text.trim_start_matches('\u{feff}').trim();
     let repaired = (!json::is_valid(text)).then(|| String::from_utf8(without_nan(text.as_bytes())).ok()).flatten();
     secrets.scrub(repaired.as_deref().filter(|repaired| json::is_valid(repaired)).unwrap_or(text))
-}
-
-/// Whether a request that got this status may have had an effect. A transport refuses with the listed ones before it calls a tool; a 400 or 422
-/// can carry a tool's own error.
-pub fn may_have_run(status: StatusCode) -> bool {
-    !matches!(status.as_u16(), 401 | 403..=406 | 413 | 415 | 429)
 }
 
 /// The failure of a message that is too long.

@@ -69,9 +69,18 @@ impl Http {
         let method = Method::from_bytes(settings.method.to_ascii_uppercase().as_bytes());
         let method =
             method.map_err(|_| GatewayError(format!("method: {:?} is not an HTTP method", settings.method)))?;
-        let HttpSettings { url, headers, secret_headers, secrets, secret_origins, ca, .. } = settings;
-        let service =
-            ServiceSettings { url, headers, secret_headers, secrets, secret_origins, ca: ca.as_deref(), networks };
+        let HttpSettings { url, headers, secret_headers, secrets, secret_origins, no_effect_statuses, ca, .. } =
+            settings;
+        let service = ServiceSettings {
+            url,
+            headers,
+            secret_headers,
+            secrets,
+            secret_origins,
+            ca: ca.as_deref(),
+            networks,
+            no_effect_statuses,
+        };
         let shown = SHOWN_HEADERS.split(' ').chain(settings.response_headers.iter().map(String::as_str));
         let shown = shown.map(|name| {
             name.parse().map_err(|_| GatewayError(format!("response_headers: {name:?} is not a valid header name")))
@@ -125,12 +134,13 @@ impl Http {
         self.placement.aliases(arguments)
     }
 
-    /// Sends the request of one call.
-    pub async fn run(&self, invocation: &Invocation) -> RunResult {
+    /// Sends the request of one call. A `GET` that `has_effects` is repeated and redirected no more readily than a `POST`.
+    pub async fn run(&self, invocation: &Invocation, has_effects: bool) -> RunResult {
         let request = self.request(&invocation.arguments)?;
         let late = format!("{} did not respond in time", authority(&request.url));
         let mut redirects = Vec::new();
-        let result = timeout_at(invocation.deadline, self.exchange(invocation, request, &mut redirects)).await;
+        let exchange = self.exchange(invocation, (request, self.only_reads() && !has_effects), &mut redirects);
+        let result = timeout_at(invocation.deadline, exchange).await;
         result.unwrap_or_else(|_| Err(Failure::unknown(late))).map_err(|failure| {
             // A redirect may report an effect, which a later refusal does not undo.
             match redirects.iter().find(|redirect| !is_refusal(redirect.status)) {
@@ -138,7 +148,7 @@ impl Http {
                     let message = format!("{} (after a redirect with {status})", failure.message);
                     Failure { may_have_run: true, message, ..failure }
                 }
-                None => failure,
+                None => Failure { is_presumed: failure.is_presumed || !redirects.is_empty(), ..failure },
             }
         })
     }
@@ -148,7 +158,12 @@ impl Http {
         self.placement.request(url, arguments)
     }
 
-    async fn exchange(&self, invocation: &Invocation, request: Request, redirects: &mut Vec<Redirect>) -> RunResult {
+    async fn exchange(
+        &self,
+        invocation: &Invocation,
+        (request, only_reads): (Request, bool),
+        redirects: &mut Vec<Redirect>,
+    ) -> RunResult {
         let Request { mut url, mut headers, body } = request;
         let plain = HeaderMap::from_iter([(header::ACCEPT_ENCODING, HeaderValue::from_static("gzip"))]);
         headers.extend(plain.clone());
@@ -161,7 +176,11 @@ impl Http {
         let (first, caller) = (url.clone(), invocation.requester());
         for _ in 0..=REDIRECTS_MAX {
             let response = match url.origin() == first.origin() || is_upgrade(&first, &url) {
-                true => self.service.send(self.method.clone(), &url, headers.clone(), body.clone(), &caller).await,
+                true => {
+                    self.service
+                        .send((self.method.clone(), only_reads), &url, headers.clone(), body.clone(), &caller)
+                        .await
+                }
                 false => self.service.send_elsewhere(self.method.clone(), &url, plain.clone()).await,
             };
             // Of the errors without a response, only that about a certificate quotes the other side.
@@ -169,8 +188,9 @@ impl Http {
                 invocation.label("web", url.host_str().unwrap_or_default());
             }
             let response = response?;
-            let Some(mut next) = redirect_target(&url, &response).filter(|next| self.follows(&first, next)) else {
-                return self.output(response, invocation.output_bytes).await;
+            let Some(mut next) = redirect_target(&url, &response).filter(|next| self.follows(&first, next, only_reads))
+            else {
+                return self.output(response, only_reads, invocation.output_bytes).await;
             };
             // A fragment is not sent, so it does not make another request.
             url.set_fragment(None);
@@ -186,12 +206,12 @@ impl Http {
     }
 
     /// The policy decided about the first origin, so a redirect leaves it only for one that the configuration names.
-    fn follows(&self, first: &Url, next: &Url) -> bool {
+    fn follows(&self, first: &Url, next: &Url, only_reads: bool) -> bool {
         let is_named = self.redirect_origins.contains(next) && self.secrets.scrub_text(next.as_str()) == next.as_str();
-        self.only_reads() && (next.origin() == first.origin() || is_upgrade(first, next) || is_named)
+        is_named || (only_reads && (next.origin() == first.origin() || is_upgrade(first, next)))
     }
 
-    async fn output(&self, response: Response, output_bytes: usize) -> RunResult {
+    async fn output(&self, response: Response, only_reads: bool, output_bytes: usize) -> RunResult {
         let status = response.status();
         let text = |name: &HeaderName| {
             let values = response.headers().get_all(name).iter().map(|value| String::from_utf8_lossy(value.as_bytes()));
@@ -202,11 +222,17 @@ impl Http {
             (text(&header::CONTENT_TYPE), headers.filter(|(_, value)| !value.is_empty()).collect());
         let mut message = format!("the service returned {status}");
         if status.is_redirection() && self.only_reads() && status != StatusCode::NOT_MODIFIED {
-            message.push_str(
-                ", and a redirect to another origin is not followed; its target is in output.headers.location",
-            );
+            message.push_str(match (redirect_target(response.url(), &response), only_reads) {
+                (None, _) => " without a valid location",
+                (Some(_), true) => {
+                    ", and a redirect to another origin is not followed; its target is in output.headers.location"
+                }
+                (Some(_), false) => {
+                    ", and a call with effects follows only redirect_origins; the target is in output.headers.location"
+                }
+            });
         }
-        let failure = |message: String| Failure { may_have_run: !is_refusal(status), message, output: None };
+        let failure = |message: String| self.service.failure(status, is_refusal(status), message);
         let mut body = Body::new(response);
         let bytes = body.whole(output_bytes).await.map_err(|error| failure(format!("{message}, but {error}")))?;
         let content_encoding = body.unknown_coding().map(str::to_owned);
@@ -219,14 +245,16 @@ impl Http {
         };
         let output = raw(&Output { status: status.as_u16(), content_type, content_encoding, headers, body });
         // 303 reports a finished write and names its result.
-        if status.is_success() || (status == StatusCode::SEE_OTHER && !self.only_reads()) {
+        if status.is_success()
+            || (status == StatusCode::SEE_OTHER && !only_reads && !self.service.has_no_effect(status))
+        {
             return Ok(output);
         }
         Err(failure(message).with_output(output))
     }
 }
 
-/// A refusal or a request to resend elsewhere had no effect. A conflict, a timeout or a server's fault proves nothing.
+/// A refusal or a request to resend elsewhere usually had no effect, unlike a conflict, a timeout or a server's fault.
 fn is_refusal(status: StatusCode) -> bool {
     matches!(status.as_u16(), 307 | 308) || (status.is_client_error() && !matches!(status.as_u16(), 408 | 409))
 }

@@ -153,7 +153,7 @@ impl Tool {
     pub async fn run(&self, invocation: &Invocation, permit: &Permit, aborted: impl Future<Output = ()>) -> RunResult {
         let running = async {
             match &self.executor {
-                Executor::Http(http) => http.run(invocation).await,
+                Executor::Http(http) => http.run(invocation, self.has_effects(permit)).await,
                 Executor::File(file) => file.run(invocation).await,
                 Executor::Shell(shell) => shell.run(invocation).await,
                 Executor::Sql(sql) => sql.run(invocation).await,
@@ -166,7 +166,18 @@ impl Tool {
             }
             () = aborted => Err(Failure::unknown("the gateway was stopped")),
         };
-        result.map_err(|failure| Failure { may_have_run: failure.may_have_run && !self.is_harmless(permit), ..failure })
+        result.map_err(|failure| match self.is_harmless(permit) {
+            true => {
+                let is_presumed = self.is_effect_guessed && (failure.is_presumed || failure.may_have_run);
+                Failure { may_have_run: false, is_presumed, ..failure }
+            }
+            false => failure,
+        })
+    }
+
+    /// Whether the configuration says that the tool changes something, or the call may count towards a limit and only its method suggests a read.
+    fn has_effects(&self, permit: &Permit) -> bool {
+        !self.is_harmless(permit) && !(self.only_reads && permit.is_declared_as_read())
     }
 
     /// Whether any error counts as a failure, and not as an unknown outcome. A guess must not return an amount to its cap.

@@ -49,6 +49,8 @@ pub struct ServiceSettings<'a> {
     pub ca: Option<&'a Path>,
     /// The private networks that may be reached.
     pub networks: &'a Networks,
+    /// The statuses that the service returns only if a request had no effect.
+    pub no_effect_statuses: &'a [u16],
 }
 
 /// A web service.
@@ -61,6 +63,7 @@ pub struct Service {
     url_secrets: BTreeMap<String, Secret>,
     has_url_credentials: bool,
     secret_origins: Origins,
+    no_effect_statuses: Vec<u16>,
     oauth: Option<Arc<TokenSource>>,
     /// How long a request waits for tokens. It gives up before its call does, because only then is it known that nothing ran.
     token_wait: Duration,
@@ -97,6 +100,9 @@ impl Service {
         if !template.secrets().collect::<std::collections::BTreeSet<_>>().into_iter().eq(settings.secrets.keys()) {
             return Err(GatewayError("secrets: specify exactly one file for each {secret:NAME} in the url".to_owned()));
         }
+        if let Some(status) = settings.no_effect_statuses.iter().find(|status| !(300..600).contains(*status)) {
+            return Err(GatewayError(format!("no_effect_statuses: {status} is not a status from 300 to 599")));
+        }
         let ca = settings.ca.map(|path| setup.path(path));
         let mut service = Service {
             template,
@@ -107,6 +113,7 @@ impl Service {
             has_url_credentials: !settings.secrets.is_empty(),
             secret_origins: Origins::parse(settings.secret_origins)
                 .map_err(|error| GatewayError(format!("secret_origins: {error}")))?,
+            no_effect_statuses: settings.no_effect_statuses.to_vec(),
             oauth: setup.oauth.cloned(),
             token_wait: setup.time.mul_f32(0.8),
             client: WebClient::new(settings.networks.clone(), ca.as_deref(), setup.time).map_err(GatewayError)?,
@@ -232,10 +239,25 @@ impl Service {
         Ok(())
     }
 
-    /// Sends a request with the configured headers, which replace those given. Credentials go only to their origins.
+    /// Whether the configuration says that a request with this status had no effect.
+    pub fn has_no_effect(&self, status: StatusCode) -> bool {
+        self.no_effect_statuses.contains(&status.as_u16())
+    }
+
+    /// The failure for a response. A status that `looks_refused` proves nothing: a service may act, and then pass on the error of another.
+    pub fn failure(&self, status: StatusCode, looks_refused: bool, message: String) -> Failure {
+        match (self.has_no_effect(status), looks_refused) {
+            (true, _) => Failure::not_done(message),
+            (false, true) => Failure::presumed(message),
+            (false, false) => Failure::unknown(message),
+        }
+    }
+
+    /// Sends a request with the configured headers, which replace those given. Credentials go only to their origins. A request that `only_reads`
+    /// can be repeated.
     pub async fn send(
         &self,
-        method: Method,
+        (method, only_reads): (Method, bool),
         url: &Url,
         mut headers: HeaderMap,
         body: Option<Bytes>,
@@ -261,7 +283,9 @@ impl Service {
             }
             if let Some((token, cache)) = sent_token {
                 cache.discard(&token);
-                if std::mem::take(&mut may_repeat) && (method.is_safe() || is_invalid_token(&response)) {
+                if std::mem::take(&mut may_repeat)
+                    && (only_reads || self.has_no_effect(response.status()) || is_invalid_token(&response))
+                {
                     continue;
                 }
             }

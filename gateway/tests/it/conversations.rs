@@ -29,11 +29,14 @@ async fn upstream() -> u16 {
     let respond = async |body: String| {
         let message: Value = serde_json::from_str(&body).unwrap_or_default();
         let params = &message["params"];
+        if params["requestState"] == "refuse" {
+            return Err(axum::http::StatusCode::TOO_MANY_REQUESTS);
+        }
         let result = match params["arguments"]["confirm"] == true && params["requestState"].is_null() {
             true => json!({"resultType": "input_required", "requestState": "asked"}),
             false => json!({"content": [{"type": "text", "text": "ran"}], "tools": []}),
         };
-        axum::Json(json!({"jsonrpc": "2.0", "id": message["id"], "result": result}))
+        Ok(axum::Json(json!({"jsonrpc": "2.0", "id": message["id"], "result": result})))
     };
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
@@ -210,4 +213,17 @@ async fn another_replica_resumes_a_call_unless_the_kernel_is_too_old() {
         let response = shop.send(1, "/mcp/prod", &[], &call).await;
         assert!(response.contains(expected), "{version:?}: {response}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_refused_round_is_not_repeated_under_the_same_approval() {
+    let shop = Shop::open(None).await;
+    let mut call = mcp_call(json!({"arguments": {"mode": "ask", "confirm": true}}));
+    shop.vote(&shop.send(0, "/mcp/prod", &[], &call).await, v1::ApprovalAction::Approve, "").await;
+    assert!(shop.send(0, "/mcp/prod", &[], &call).await.contains("input_required"));
+    call["params"]["requestState"] = json!("refuse");
+    shop.send(1, "/mcp/prod", &[], &call).await;
+    call["params"]["requestState"] = json!("asked");
+    let response = shop.send(0, "/mcp/prod", &[], &call).await;
+    assert!(response.contains("waits for approval"), "{response}");
 }

@@ -1,4 +1,7 @@
 //! Predicates across steps: the sum, the number or the number of distinct values that would hold after this call.
+//!
+//! An amount that moves a sum away from a bound is *pending* until its call succeeds: it is also added to a second sum, which the bound's predicate
+//! deducts. Otherwise a call that is running, has an unknown outcome or never starts would make room for others.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -57,15 +60,15 @@ impl Across {
 
     /// Whether the predicate would hold after this call, and what the call adds. An argument that is missing or wrongly typed,
     /// a sum that cannot be held exactly and too many distinct values count against the caller.
-    pub(super) fn holds(&self, args: &Object, facts: &impl Facts, work: &Work) -> (bool, Option<Accumulate>) {
+    pub(super) fn holds(&self, args: &Object, facts: &impl Facts, work: &Work) -> (bool, Vec<Accumulate>) {
         let value = match &self.selector {
             Some(selector) => match selector.find(args) {
                 Some(value) => Some(value),
-                None => return (false, None),
+                None => return (false, Vec::new()),
             },
             None => None,
         };
-        let Some(mut add) = self.addend(value, work) else { return (false, None) };
+        let Some(mut add) = self.addend(value, work) else { return (false, Vec::new()) };
         if let Addend::Sum(amount) = &mut add
             && *amount < Number::default()
             && !self.subtracts
@@ -91,9 +94,40 @@ impl Across {
                 (distinct <= DISTINCT_MAX).then(|| Number::from_u64(distinct))
             }
         };
-        let Some(after) = after else { return (false, None) };
-        let accumulate = Accumulate { key: self.key.clone(), per: self.per, add };
-        (self.test.holds(&after), (!is_needless).then_some(accumulate))
+        let Some(mut after) = after else { return (false, Vec::new()) };
+        let mut added = Vec::new();
+        if let (Addend::Sum(amount), Some(key)) =
+            (&add, self.pending_key().filter(|_| facts.ignores_negative_amounts()))
+        {
+            let pending = facts.accumulated(&key, self.per, None).sum;
+            let Some(certain) = after.checked_add(&pending.negated()) else { return (false, Vec::new()) };
+            after = certain;
+            if self.makes_room(amount) {
+                if pending.checked_add(amount).is_none() {
+                    return (false, Vec::new());
+                }
+                added.push(Accumulate { key, per: self.per, add: add.clone() });
+            }
+        }
+        added.extend((!is_needless).then(|| Accumulate { key: self.key.clone(), per: self.per, add }));
+        (self.test.holds(&after), added)
+    }
+
+    /// The key of the pending amounts that this bound must not count. It is as long as the sum's own, which has `/` in place of the sign.
+    fn pending_key(&self) -> Option<Arc<str>> {
+        let sign = match self.test.order {
+            _ if self.quantity != Quantity::Sum || !self.subtracts => return None,
+            Order::Less | Order::LessOrEqual => '-',
+            Order::Greater | Order::GreaterOrEqual => '+',
+            Order::Equal | Order::NotEqual => return None,
+        };
+        let (name, per) = self.key.rsplit_once('/')?;
+        Some(format!("{name}{sign}{per}").into())
+    }
+
+    fn makes_room(&self, amount: &Number) -> bool {
+        let zero = Number::default();
+        if matches!(self.test.order, Order::Less | Order::LessOrEqual) { *amount < zero } else { *amount > zero }
     }
 
     fn addend(&self, value: Option<&Value>, work: &Work) -> Option<Addend> {
@@ -197,7 +231,6 @@ impl Across {
 /// A cap that a contract sets, which is another spelling of a budget.
 pub(crate) struct ContractCap<'b> {
     pub(crate) id: &'b str,
-    pub(crate) key: &'b str,
     pub(crate) per: Per,
     pub(crate) limit: Amount,
     across: &'b Across,
@@ -213,10 +246,14 @@ impl ContractCap<'_> {
         }
     }
 
-    /// What is used of it, which a net sum can make negative.
-    pub(crate) fn used(&self, counted: Accumulated) -> Number {
+    /// What is used of it, which a net sum can make negative. `read` gives what is added up under a key.
+    pub(crate) fn used(&self, read: impl Fn(&str) -> Accumulated) -> Number {
+        let counted = read(&self.across.key);
         match self.across.quantity {
-            Quantity::Sum => counted.sum,
+            Quantity::Sum => {
+                let pending = self.across.pending_key().map(|key| read(&key).sum).unwrap_or_default();
+                counted.sum.checked_add(&pending.negated()).unwrap_or(counted.sum)
+            }
             Quantity::Count => Number::from_u64(counted.count),
             Quantity::Distinct => Number::from_u64(counted.distinct),
         }
@@ -230,10 +267,15 @@ impl CompiledBundle {
         enforced.flat_map(|rule| {
             rule.predicates.iter().filter_map(|predicate| {
                 let Test::Across(across) = &predicate.test else { return None };
-                Some(ContractCap { id: &rule.id, key: &across.key, per: across.per, limit: across.limit()?, across })
+                Some(ContractCap { id: &rule.id, per: across.per, limit: across.limit()?, across })
             })
         })
     }
+}
+
+/// Whether a text ends with the key of pending amounts.
+pub(crate) fn is_pending(text: &str) -> bool {
+    [Per::Run, Per::Day].iter().any(|per| text.strip_suffix(per.name()).is_some_and(|name| name.ends_with(['+', '-'])))
 }
 
 fn read_per(node: &Node, d: &mut Diagnostics) -> Option<Per> {

@@ -75,9 +75,10 @@ impl Predicate {
         match &self.test {
             Test::On(selector, condition) => condition.check(selector.find(args), memo) == Check::Holds,
             Test::Across(across) => {
-                let (holds, add) = across.holds(args, facts, memo.work);
+                let (holds, mut added) = across.holds(args, facts, memo.work);
                 // Two predicates about the same sum add the call once.
-                accumulate.extend(add.filter(|add| accumulate.iter().all(|known| known.key != add.key)));
+                added.retain(|add| accumulate.iter().all(|known| known.key != add.key));
+                accumulate.append(&mut added);
                 holds
             }
         }

@@ -92,7 +92,7 @@ pub trait Facts {
         true
     }
 
-    /// Whether a negative amount leaves a capped sum as it is, as it does from kernel version 13 on.
+    /// Whether a negative amount leaves a capped sum as it is, and only a call's success makes room in a net sum, as from kernel version 13 on.
     fn ignores_negative_amounts(&self) -> bool {
         true
     }

@@ -71,7 +71,7 @@ mod work;
 
 pub use crate::terms::memory::Sensitivity;
 pub use crate::terms::orchestration::Knob;
-pub(crate) use across::ContractCap;
+pub(crate) use across::{ContractCap, is_pending};
 pub use behaviour::{Advance, Behaviour, BehaviourAction, Happening, Limits, What};
 pub use budgets::{Budget, Rate};
 pub use call::Call;

@@ -271,7 +271,11 @@ impl CommandBody {
                 return Conversation::SINCE;
             }
             CommandBody::Evaluate(call) if call.context.is_tool_unavailable() => return 13,
-            CommandBody::Execution(asked) if asked.outcome() == Some(Completion::Suspended) => return 13,
+            CommandBody::Execution(asked)
+                if matches!(asked.outcome(), Some(Completion::Suspended | Completion::PresumedFailure)) =>
+            {
+                return 13;
+            }
             CommandBody::Run(asked) if asked.records_user_input() => return 13,
             CommandBody::RegisterCredential(new) if new.role.needs_version_13() => return 13,
             CommandBody::Identity(asked) if asked.needs_version_13() => return 13,

@@ -54,7 +54,7 @@ commands! {
 
 const fn settles_with_an_end(command: &ExecutionCommand) -> Result<(), Refusal> {
     match command {
-        ExecutionCommand::Settle { status: Completion::Suspended, .. } => {
+        ExecutionCommand::Settle { status: Completion::Suspended | Completion::PresumedFailure, .. } => {
             Err(Refusal::Malformed { field: "status", expected: "success or failure" })
         }
         _ => Ok(()),

@@ -235,6 +235,9 @@ fn completed<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, complete: &C
     if !missing.is_empty() {
         codes.insert(0, ReasonCode::ObligationUnsupported);
     }
+    if complete.status == Completion::PresumedFailure {
+        codes.push(ReasonCode::FailurePresumed);
+    }
     let body = ToolResponse {
         call: found.as_ref().and_then(OutstandingRecord::other_call_id),
         codes,
@@ -244,7 +247,7 @@ fn completed<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, complete: &C
         fulfilled: complete.fulfilled.clone(),
         missing,
         redeemer: ctx.command.caller.credential.clone(),
-        status: complete.status,
+        status: if has_failed(complete) { Completion::Failure } else { complete.status },
         taint: complete.taint.clone(),
         tool: found.as_ref().map(|found| found.tool.clone()),
         usage: complete.usage,
@@ -252,6 +255,10 @@ fn completed<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, complete: &C
     };
     let payloads = if refused.is_some() { Vec::new() } else { outputs(complete) };
     Event { run_id: found.map(|found| found.run_id), payloads, ..ctx.event(tenant, body) }
+}
+
+const fn has_failed(report: &Complete) -> bool {
+    matches!(report.status, Completion::Failure | Completion::PresumedFailure)
 }
 
 /// Whether the caller may be the agent, while a named executor such as a gateway runs its call with a credential of the same subject.
@@ -275,7 +282,7 @@ fn credible<'a, S: StateRead>(
     }
     let frees =
         found.effect.is_some() || found.progress.payload(ACCUMULATE_ROLE).is_some() || found.progress.uses_facts;
-    let status = if frees && report.status == Completion::Failure { Completion::Unknown } else { report.status };
+    let status = if frees && has_failed(report) { Completion::Unknown } else { report.status };
     Cow::Owned(Complete { status, usage: None, ..report.clone() })
 }
 
@@ -360,9 +367,7 @@ fn may_report<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, redeemer: &
 
 /// Required obligations without a proof. A failed execution has nothing that they could have been done to.
 fn missing_obligations(found: &OutstandingRecord, complete: &Complete) -> Vec<String> {
-    if complete.status == Completion::Failure
-        || (complete.status == Completion::Suspended && complete.output.is_empty())
-    {
+    if has_failed(complete) || (complete.status == Completion::Suspended && complete.output.is_empty()) {
         return Vec::new();
     }
     let done = |kind: &str| complete.fulfilled.iter().any(|item| item.kind == kind);

@@ -102,6 +102,11 @@ impl ToolRequest {
 }
 
 impl ToolResponse {
+    /// The status that the executor reported, which tells a presumed failure from a known one.
+    pub(crate) fn reported_status(&self) -> Completion {
+        if self.codes.contains(&ReasonCode::FailurePresumed) { Completion::PresumedFailure } else { self.status }
+    }
+
     /// What the executor gets to know.
     pub fn ruling(&self) -> Ruling {
         let details = self.missing.iter().map(|kind| ("missing_obligation".to_owned(), kind.clone())).collect();

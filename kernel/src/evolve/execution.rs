@@ -6,7 +6,7 @@ use super::budgets::Charged;
 use super::entry::EntryFacts;
 use super::{budgets, counters, facts, grants, open_calls, standing, sums, suspension, tally};
 use crate::charge::{Unit, rego_rate_key};
-use crate::command::Completion;
+use crate::command::{Completion, Role};
 use crate::decide::digest_of_effect;
 use crate::event::{Event, PolicyDecision, TokenExpired, ToolRequest, ToolResponse};
 use crate::expiry;
@@ -134,7 +134,9 @@ pub(super) fn responded(state: &mut impl StateWrite, at: &EntryFacts, event: &Ev
     }
     if honest && body.status == Completion::Failure {
         free_effect(state, tenant, &record, body.decision);
-        sums::refund(state, &record, true);
+    }
+    if body.status != Completion::Success || !is_agents_claim(state, &record, &body.redeemer) {
+        sums::refund(state, &record, Some(body.reported_status()));
     }
     // Where nobody knows what was used, what was set aside counts as used.
     let used = |unit: Unit| body.usage.map(|usage| unit.of(usage)).max(stated.and_then(|stated| stated.of(unit)));
@@ -143,7 +145,7 @@ pub(super) fn responded(state: &mut impl StateWrite, at: &EntryFacts, event: &Ev
     });
     counters::settle(state, (body.decision, &record), |charge| match charge.unit() {
         Some(unit) => used(unit).map_or(charge.amount, Amount::whole),
-        None if body.status == Completion::Failure => Amount::default(),
+        None if body.reported_status() == Completion::Failure => Amount::default(),
         None => charge.amount,
     });
     change_run(state, tenant, &record.run_id, |run| {
@@ -157,6 +159,19 @@ pub(super) fn responded(state: &mut impl StateWrite, at: &EntryFacts, event: &Ev
     });
     open_calls::ended(state, body.decision, &record);
     state.delete(StateKey::Outstanding(body.decision.0));
+}
+
+/// Whether a report may come from the agent, although a named executor such as a gateway ran the call or a part of it.
+fn is_agents_claim(state: &impl StateWrite, call: &OutstandingRecord, reporter: &str) -> bool {
+    let has_run_all =
+        call.progress.executor.is_none() && call.redeemed.as_ref().is_some_and(|by| by.redeemer == reporter);
+    if !call.progress.has_named_executor || has_run_all {
+        return false;
+    }
+    let name = state.get(&StateKey::CredentialName(call.tenant.clone(), reporter.to_owned()));
+    let Some(Record::CredentialName(name)) = name.as_deref() else { return false };
+    let credential = state.get(&StateKey::Credential(name.token_hash));
+    matches!(credential.as_deref(), Some(Record::Credential(known)) if known.role == Role::Agent && known.subject.is_some())
 }
 
 /// Nobody redeemed these in time: what was set aside is given back, and the effect may be tried again, since it did not happen.
@@ -180,7 +195,7 @@ pub(crate) fn end_unredeemed(state: &mut impl StateWrite, tenant: &TenantId, dec
         budgets::settle(state, charged(tenant, &record), &record.reserved, |reservation, _| reservation.amount);
     } else {
         budgets::settle(state, charged(tenant, &record), &record.reserved, |_, _| 0);
-        sums::refund(state, &record, false);
+        sums::refund(state, &record, None);
         counters::settle(state, (decision, &record), |_| Amount::default());
         grants::give_back(state, tenant, &record.leases);
         free_effect(state, tenant, &record, decision);

@@ -154,7 +154,11 @@ pub(super) fn ended(
     // An agent can report the outcome of a call that a gateway runs for it.
     let has_run = !call.progress.has_named_executor || call.redeemed.as_ref().is_some_and(|by| by.redeemer == reporter);
     let is_readable = has_run && call.progress.uses_facts && !call.progress.is_erased;
-    let status = match response.map(|(_, body)| body.status) {
+    let only_reads = || bundle.tool(&call.tool).is_some_and(|tool| tool.category() == Some("read"));
+    let status = match response.map(|(_, body)| body.reported_status()) {
+        // A write may have happened all the same, so the rows that it changes become unknown.
+        Some(Completion::PresumedFailure) if only_reads() => Completion::Failure,
+        Some(Completion::PresumedFailure) => Completion::NotObserved,
         Some(status) if status != Completion::Success || is_readable => status,
         _ => Completion::NotObserved,
     };

@@ -5,7 +5,8 @@ use assent_ledger::ids::{TenantId, Time};
 use super::counts;
 use super::entry::EntryFacts;
 use crate::accumulator::{self, Addition, DAY_MICROS};
-use crate::bundle::{Addend, limits::DISTINCT_MAX};
+use crate::bundle::{Addend, is_pending, limits::DISTINCT_MAX};
+use crate::command::Completion;
 use crate::event::ACCUMULATE_ROLE;
 use crate::state::keys::{AccumulatorRecord, OutstandingRecord};
 use crate::state::{Record, StateKey, StateWrite};
@@ -29,12 +30,15 @@ pub(super) fn charge(
     additions.into_iter().filter(|(_, daily, _)| *daily).for_each(|addition| add(state, at, tenant, addition));
 }
 
-/// Returns a call's amounts to the run and the day that they were charged in, and its counts too unless it `has_started`. Distinct values stay,
-/// because other calls may share them.
-pub(super) fn refund(state: &mut impl StateWrite, call: &OutstandingRecord, has_started: bool) {
+/// Takes back what a call's outcome frees, in the run and the day that it was charged in: pending amounts after a success, all amounts after a known
+/// failure, and counts too if the call never started and so has no outcome. Distinct values stay, because other calls may share them.
+pub(super) fn refund(state: &mut impl StateWrite, call: &OutstandingRecord, outcome: Option<Completion>) {
     let Some(payload) = call.progress.payload(ACCUMULATE_ROLE) else { return };
-    let is_returned =
-        |(_, _, addend): &Addition| matches!(addend, Addend::Sum(_)) || (*addend == Addend::Count && !has_started);
+    let is_returned = |(text, _, addend): &Addition| match (addend, outcome) {
+        (Addend::Sum(_), Some(Completion::Success)) => is_pending(text),
+        (Addend::Sum(_), Some(Completion::Failure)) | (Addend::Sum(_) | Addend::Count, None) => true,
+        _ => false,
+    };
     for (text, daily, addend) in accumulator::decode(payload).unwrap_or_default().into_iter().filter(is_returned) {
         if !daily {
             counts::change(state, &call.tenant, Some(&call.run_id), |counts| {

@@ -26,6 +26,8 @@ words! {
         NotObserved = 4, "not-observed";
         /// It has paused before its end, and an identical call can resume it.
         Suspended = 5, "suspended";
+        /// The executor infers a failure from a response. Only a report has this status: its entry has `Failure` and the code `FAILURE_PRESUMED`.
+        PresumedFailure = 6, "presumed-failure";
     }
 
     /// What became of a decision that does not wait any more.

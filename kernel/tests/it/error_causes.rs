@@ -39,7 +39,7 @@ fn each_cause_is_named() {
     let baseline =
         |decision: &str| format!("name: b\nversion: 1\nrules: [{{id: b, match: {{}}, decision: {decision}}}]");
     let long_reason = rego(&format!(r#"{{"decision": "allow", "reasons": ["{}"]}}"#, "x".repeat(257)));
-    let sum = "contract: [{id: sum, tools: [pay], require: [{sum: x, per: day, op: '>=', value: 0}]}]";
+    let sum = "contract: [{id: sum, tools: [pay], require: [{sum: x, per: day, op: '!=', value: 0}]}]";
     for (sections, decision, baseline, cause) in [
         (&*budgets("unit: calls, limit: 9, per: day"), "allow", None, "more than 32 budgets"),
         (&budgets("amount: args.n, limit: 9, per: day"), "allow", None, "more than 32 budgets"),

@@ -102,6 +102,7 @@ mod own_tenant;
 mod partitions;
 mod permanent_fields;
 mod pipeline;
+mod presumed_failures;
 mod quotas;
 mod readers;
 mod reading_on;

@@ -7,7 +7,7 @@ use assent_kernel::verdict::Verdict::{Allow, Deny};
 use assent_ledger::entry::Entry;
 
 use crate::call_lifecycle::{me, pay, replays, world_at};
-use crate::support::calls::decide;
+use crate::support::calls::{activate_source, decide};
 use crate::support::*;
 
 const SOURCE: &str = "
@@ -30,14 +30,22 @@ fn world() -> World {
 }
 
 fn payment() -> Evaluate {
-    let mut call = pay(250);
+    payment_of(250)
+}
+
+fn payment_of(amount: i64) -> Evaluate {
+    let mut call = pay(amount);
     call.context.fulfils = Some(vec!["x-mask".into()]);
     call
 }
 
 /// Decides and redeems the payment, and returns a report of its failure.
 fn start(world: &mut World, caller: &Caller, executor: Option<&str>) -> Complete {
-    let request = world.command(caller.clone(), evaluate(payment()));
+    start_call(world, caller, executor, payment())
+}
+
+fn start_call(world: &mut World, caller: &Caller, executor: Option<&str>, call: Evaluate) -> Complete {
+    let request = world.command(caller.clone(), evaluate(call));
     let audience = executor.map(str::to_owned);
     let redeem = ExecutionCommand::RedeemEvaluated { evaluated: request.request_id, subject: None, audience };
     let CommandAnswer::Decided { decision_id, seq, .. } = world.send_command(request) else { panic!() };
@@ -63,11 +71,25 @@ fn another_credential_neither_suspends_nor_frees_the_call_of_a_named_executor() 
     assert_eq!(report(&mut world, other(), pause).verdict, Deny);
     let recorded = report(&mut world, other(), failure.clone());
     assert_eq!((recorded.verdict, recorded.status, recorded.usage), (Allow, Completion::Unknown, None));
+    let presumed = Complete { status: Completion::PresumedFailure, ..failure.clone() };
+    assert_eq!(report(&mut world, other(), presumed).status, Completion::Unknown);
     assert_eq!(decide(&mut world, payment()).verdict, Deny);
     // The executor's own report still counts.
     assert_eq!(report(&mut world, me(), failure).status, Completion::Failure);
     assert_eq!(decide(&mut world, payment()).verdict, Allow);
     replays(&world);
+}
+
+#[test]
+fn another_credential_makes_no_room_by_claiming_a_success() {
+    for (reporter, verdict) in [(other(), Deny), (me(), Allow)] {
+        let mut world = world();
+        activate_source(&mut world, &SOURCE.replace("per: day", "per: day, negative: subtract"));
+        let failure = start_call(&mut world, &me(), Some("gateway"), payment_of(-50));
+        assert_eq!(report(&mut world, reporter, Complete { status: Completion::Success, ..failure }).verdict, Allow);
+        assert_eq!(decide(&mut world, payment_of(300)).verdict, verdict);
+        replays(&world);
+    }
 }
 
 #[test]

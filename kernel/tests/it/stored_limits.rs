@@ -116,7 +116,7 @@ fn an_amount_that_cannot_be_read_back_does_not_evade_the_baseline() {
             "name: sums\nversion: 1\nmode: {mode}
 tools: [{{name: work, class: job, action: do, inputs: {{x: {{type: number}}}}}}]
 principals: [{{subject: 'agent-*', capabilities: [{{class: job, actions: [do]}}]}}]
-contract: [{{id: sum, tools: [work], require: [{{sum: x, per: day, op: '>=', value: 0}}]}}]
+contract: [{{id: sum, tools: [work], require: [{{sum: x, per: day, op: '!=', value: 0}}]}}]
 rules: [{{id: rest, match: {{}}, decision: allow}}]"
         );
         let mut world = World::ready(1_303);

@@ -4855,6 +4855,9 @@ pub enum Completion {
     NotObserved = 4,
     /// The call has paused, for example to ask its user. An identical call in the same run resumes it, once. Needs kernel version 13.
     Suspended = 5,
+    /// A failure that is inferred from a service's response, such as HTTP 400. It is recorded as a failure with the code FAILURE_PRESUMED, and
+    /// the call's amount stays charged. Needs kernel version 13.
+    PresumedFailure = 6,
 }
 impl Completion {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -4869,6 +4872,7 @@ impl Completion {
             Self::Unknown => "COMPLETION_UNKNOWN",
             Self::NotObserved => "COMPLETION_NOT_OBSERVED",
             Self::Suspended => "COMPLETION_SUSPENDED",
+            Self::PresumedFailure => "COMPLETION_PRESUMED_FAILURE",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -4880,6 +4884,7 @@ impl Completion {
             "COMPLETION_UNKNOWN" => Some(Self::Unknown),
             "COMPLETION_NOT_OBSERVED" => Some(Self::NotObserved),
             "COMPLETION_SUSPENDED" => Some(Self::Suspended),
+            "COMPLETION_PRESUMED_FAILURE" => Some(Self::PresumedFailure),
             _ => None,
         }
     }

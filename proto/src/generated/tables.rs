@@ -888,6 +888,7 @@ Value { name: "failure", number: 2 },
 Value { name: "unknown", number: 3 },
 Value { name: "not-observed", number: 4 },
 Value { name: "suspended", number: 5 },
+Value { name: "presumed-failure", number: 6 },
 ] };
 /// `Execution.Redeem`.
 pub static EXECUTION_REDEEM: Method = Method {

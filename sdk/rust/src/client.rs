@@ -112,7 +112,10 @@ impl Client {
         redemption: &[u8],
         deadline: Deadline,
     ) -> Result<v1::RulingResponse, ClientError> {
-        let needs_redeemer = matches!(request.status(), v1::Completion::Failure | v1::Completion::Suspended);
+        let needs_redeemer = matches!(
+            request.status(),
+            v1::Completion::Failure | v1::Completion::PresumedFailure | v1::Completion::Suspended
+        );
         if let Some(endpoints) = needs_redeemer.then(|| self.endpoints.before_renewal(redemption)).flatten() {
             let redeemer = Client { endpoints: Arc::new(endpoints), ..self.clone() };
             match Box::pin(redeemer.complete(request.clone(), deadline)).await {

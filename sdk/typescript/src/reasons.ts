@@ -100,4 +100,5 @@ export const REASONS: Record<number, string> = {
   910: "CAPABILITY_GRANTED",
   911: "RESUMED",
   912: "CONFIRM_AT_KEYBOARD",
+  913: "FAILURE_PRESUMED",
 };

@@ -167,7 +167,7 @@ export interface CompleteRequest {
   request_id?: string;
   /** Position of the decision. */
   seq?: number;
-  status?: "success" | "failure" | "unknown" | "not-observed" | "suspended";
+  status?: "success" | "failure" | "unknown" | "not-observed" | "suspended" | "presumed-failure";
   /** Taint labels of the output, in addition to those that the tool declares. */
   taint?: Array<TaintLabel>;
   /** Actual usage; if absent, the reserved amount is charged. */

@@ -17,6 +17,7 @@ use crate::finding::{Finding, Kind};
 use crate::receipts::{Checked, Receipts};
 use crate::reference::{End, Reference};
 use crate::report::{UNCONFIRMED, kept_records};
+use crate::terminal::counted;
 use crate::{Verdict, walk};
 
 /// A tenant's entries on both sides of the end of an archive that is older than they are.
@@ -189,9 +190,9 @@ impl Comparison {
         parts.extend(kept_records(&sizes, receipts));
         parts.extend(is_attested.then(|| "the attestations above".to_owned()));
         let rest = receipts.given.saturating_sub(receipts.confirmed);
-        lines.extend(
-            (rest > 0).then(|| ("not checked", format!("{rest} receipts of entries that are not here (--archive)"))),
-        );
+        lines.extend((rest > 0).then(|| {
+            ("not checked", format!("{} of entries that are not here (--archive)", counted(rest, "receipt")))
+        }));
         if let Some(finding) = findings.into_iter().min_by_key(|finding| walk::weight(finding.kind)) {
             return Err(Failure::Records(finding));
         }

@@ -19,7 +19,7 @@ use crate::export::{CHECKPOINT, Export, ExportError, HASHES, LINES, START};
 use crate::finding::{Finding, Kind};
 use crate::input::{self, Input};
 use crate::layout::read_capped;
-use crate::terminal::Meter;
+use crate::terminal::{Meter, counted, counted_as};
 use crate::{Verdict, losses, side_files};
 
 /// The files that are read when the payloads are: by `replay`, or with the archive.
@@ -146,13 +146,14 @@ pub fn check(task: &Task, input: &Input, directory: &Path) -> Result<Summary, Fa
     lines.extend(confirmation.lines);
     let others = other_files(directory, &mut lines)?;
     let count: u64 = tally.chains.values().map(|chain| chain.count).sum();
-    let mut headline = format!("the export of {count} entries of {origin} up to size {size}");
+    let mut headline = format!("the export of {} of {origin} up to size {size}", counted(count, "entry"));
     let remarks = [
-        (tally.hashes_only, "entries are only hashes"),
-        (tally.unsealed, "later lines are unverified"),
-        (others, "added files are unverified"),
+        (tally.hashes_only, "entry is only a hash", "entries are only hashes"),
+        (tally.unsealed, "later line is unverified", "later lines are unverified"),
+        (others, "added file is unverified", "added files are unverified"),
     ];
-    headline.extend(remarks.iter().filter(|(count, _)| *count > 0).map(|(count, text)| format!("; {count} {text}")));
+    let remarks = remarks.iter().filter(|(count, ..)| *count > 0);
+    headline.extend(remarks.map(|(count, singular, plural)| format!("; {}", counted_as(count, singular, plural))));
     headline.extend(tally.has_loss.then_some(losses::SUMMARY));
     Summary::new("VALID", headline + &confirmation.suffix, lines).beside(&input.beside(directory)?)
 }
@@ -195,7 +196,7 @@ fn describe(task: &Task, tally: &mut Tally) -> Result<Lines, Failure> {
     for (name, Chain { first_tseq, count, .. }) in &tally.chains {
         let earlier = if *first_tseq > 0 { format!(", without its first {first_tseq}") } else { String::new() };
         let name = if name == "-" { "- (the ledger itself)" } else { name };
-        lines.push(("tenant", format!("{name}: {count} entries{earlier}")));
+        lines.push(("tenant", format!("{name}: {}{earlier}", counted(count, "entry"))));
     }
     for (tenant, summary) in &summaries {
         lines.push(("approvals", format!("{tenant}: {}", approvers::totals(summary))));
@@ -212,7 +213,7 @@ fn describe(task: &Task, tally: &mut Tally) -> Result<Lines, Failure> {
     notes.extend((tally.hashes_only > 0).then(|| hidden.to_owned()));
     notes.extend(
         (tally.unsealed > 0)
-            .then(|| format!("the last {} lines of {LINES}, which follow the checkpoint", tally.unsealed)),
+            .then(|| format!("the last {} of {LINES}, after the checkpoint", counted(tally.unsealed, "line"))),
     );
     lines.extend(notes.into_iter().map(|note| ("not checked", note)));
     Ok(lines)

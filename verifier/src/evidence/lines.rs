@@ -14,7 +14,7 @@ use super::failure::Failure;
 use super::task::Task;
 use crate::attesters::{self, Defect};
 use crate::input::Beside;
-use crate::terminal::printable;
+use crate::terminal::{counted, printable};
 use crate::{approvers, side_files};
 
 /// The labelled lines below the verdict.
@@ -128,10 +128,9 @@ pub fn signatures(task: &Task, tenant: &str, page: &Page) -> Result<Lines, Failu
             .map(|seq| ("notice", format!("entry {seq} allows a call that is not byte for byte the signed one"))),
     );
     let count = page.uncompared.len();
-    lines.extend(
-        (count > 0)
-            .then(|| ("not checked", format!("the signed content of {count} entries, whose payloads are absent"))),
-    );
+    lines.extend((count > 0).then(|| {
+        ("not checked", format!("the signed content of {}, whose payloads are absent", counted(count, "entry")))
+    }));
     lines.extend(pins.is_empty().then(|| ("not checked", approvers::not_pinned(tenant))));
     Ok(lines)
 }
@@ -203,7 +202,10 @@ fn attestations(task: &Task, files: &Files, proven: &Proven, statement: Option<&
         }
     }
     if unknown > 0 {
-        lines.push(("not checked", format!("who signed {unknown} attestations (--witness, --time-authority)")));
+        lines.push((
+            "not checked",
+            format!("who signed {} (--witness, --time-authority)", counted(unknown, "attestation")),
+        ));
     }
     silent.into_iter().next().map_or(Ok(lines), |party| Err(Failure::NotAttested(party)))
 }

@@ -24,6 +24,7 @@ use assent_kernel::bundle::{Preset, compile};
 use assent_kernel::dare::Json;
 use assent_kernel::replay::{Finding, FindingKind, Flip, Selection, WhatIf, replay_from};
 
+use crate::terminal::{counted, counted_as};
 use crate::{Options, Verdict, VerifyError, verify};
 use entries::Entries;
 use payloads::Payloads;
@@ -162,8 +163,12 @@ fn again(
         lines += &coverage.text();
         let word = if summary.contradictions == 0 { "REPLAYED" } else { "CONTRADICTED" };
         format!(
-            "{word}: {} entries, {} commands replayed, including {} calls; {} contradictions, {} not replayable\n{verified}",
-            summary.entries, summary.commands, summary.decisions, summary.contradictions, summary.not_replayable
+            "{word}: {}, {} replayed, including {}; {}, {} not replayable\n{verified}",
+            counted(summary.entries, "entry"),
+            counted(summary.commands, "command"),
+            counted(summary.decisions, "call"),
+            counted(summary.contradictions, "contradiction"),
+            summary.not_replayable
         )
     };
     Ok(ReplayOutput { text: format!("{lines}{end}\n"), code })
@@ -240,8 +245,11 @@ fn ask(
     } else {
         text += &coverage.text();
         text.push_str(&format!(
-            "{} calls re-evaluated under bundle {}: {} have a different result, {} could not be re-evaluated\n{verified}\n",
-            summary.asked, what_if.hash, summary.flipped, summary.not_replayable
+            "{} re-evaluated under bundle {}: {} a different result, {} could not be re-evaluated\n{verified}\n",
+            counted(summary.asked, "call"),
+            what_if.hash,
+            counted_as(summary.flipped, "has", "have"),
+            summary.not_replayable
         ));
     }
     let code = if summary.flipped > 0 { EXIT_FLIPPED } else { exit_code(0, summary.not_replayable) };

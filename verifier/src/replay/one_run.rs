@@ -13,7 +13,7 @@ use super::entries::Entries;
 use super::payloads::Payloads;
 use super::start::Start;
 use super::{ReplayError, ReplayOutput, Task, exit_code, finding_line, table};
-use crate::terminal::printable;
+use crate::terminal::{counted, counted_as, printable};
 
 /// What the record has of a run in one tenant.
 struct Run {
@@ -81,12 +81,16 @@ pub fn replay_run(
         text += &coverage.text();
         let word = if contradictions == 0 { "REPLAYED" } else { "CONTRADICTED" };
         text += &format!(
-            "{word}: run {} of tenant {tenant}, {entries} entries, including {decisions} decisions on {calls} calls; \
-             {contradictions} contradictions, {not_replayable} not replayable\n",
-            printable(id)
+            "{word}: run {} of tenant {tenant}, {}, including {} on {}; {}, {not_replayable} not replayable\n",
+            printable(id),
+            counted(entries, "entry"),
+            counted(decisions, "decision"),
+            counted(calls, "call"),
+            counted(contradictions, "contradiction")
         );
         if outside > 0 {
-            text += &format!("{outside} contradictions are outside this run; replay without --run to see them\n");
+            let outside = counted_as(outside, "contradiction is", "contradictions are");
+            text += &format!("{outside} outside this run; replay without --run to see them\n");
         }
         text += &format!("{verified}\n");
     }
@@ -145,7 +149,9 @@ fn calls_of(run: &Run, findings: &[Finding], json: bool) -> String {
 
 fn result(served: &Served, cause: Cause) -> String {
     match served {
-        Served::Response(response) => format!("ran: {}, {} bytes", response.status.name(), response.output.len()),
+        Served::Response(response) => {
+            format!("ran: {}, {}", response.status.name(), counted(response.output.len(), "byte"))
+        }
         Served::NotAllowed { verdict, codes } => {
             format!("{verdict}: {}", codes.iter().map(|code| code.name()).collect::<Vec<_>>().join(","))
         }

@@ -9,6 +9,7 @@ use super::base_parts::{BaseParts, UnusableBase};
 use super::survey::{Base, Chain, Survey};
 use super::{ReplayError, Task};
 use crate::layout::LedgerDir;
+use crate::terminal::counted_as;
 
 /// The most unusable bases that the output names.
 const NOTES_MAX: usize = 3;
@@ -105,8 +106,10 @@ impl Search<'_> {
                 let (size, time) = (seal.entry.seq.size_after(), seal.entry.time);
                 notes.push(format!("started from base {size} of {time}, whose state matches its seal; earlier entries were not replayed"));
                 if *decisions_before > 0 {
-                    notes.push(format!(
-                        "{decisions_before} selected decisions precede that base and are not replayable"
+                    notes.push(counted_as(
+                        *decisions_before,
+                        "selected decision precedes that base and is not replayable",
+                        "selected decisions precede that base and are not replayable",
                     ));
                 }
                 (start.coverage.start, start.coverage.skipped, start.state) = (state.start(), *decisions_before, state);

@@ -8,6 +8,8 @@ use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, leaf_hash};
 use assent_ledger::json::{Value, parse};
 
+use crate::terminal::counted;
+
 /// Above the rows.
 pub const HEAD: &str =
     "     SEQ  TIME                         TENANT            TYPE                          VERDICT   TOOL OR ACTOR\n";
@@ -46,8 +48,13 @@ pub fn full(view: &EntryView<'_>, leaf: &[u8], opened: &BTreeMap<Hash, Vec<u8>>)
     line("leaf hash", &leaf_hash(leaf).to_string());
     line("body", &assent_time::with_readable_times(view.body));
     for payload in view.payloads() {
-        let said =
-            format!("{} {} ({}, {} bytes)", payload.role, payload.commitment, payload.content_type, payload.length);
+        let said = format!(
+            "{} {} ({}, {})",
+            payload.role,
+            payload.commitment,
+            payload.content_type,
+            counted(payload.length, "byte")
+        );
         line("payload", &said);
         if let Some(bytes) = opened.get(&payload.commitment) {
             line("", &core::str::from_utf8(bytes).map_or_else(|_| hex(bytes), str::to_owned));

@@ -80,7 +80,7 @@ fn an_attestation_that_arrives_after_the_saved_state_is_compared() {
     let verify = || auditor.verify(&w.dir, &["--witness", &key.to_string()]);
     witness(&w, TRUSTED, 0, |_| {});
     assert_eq!(verify().0, 0);
-    report::expect(verify(), 0, &["not reread", "1 attestations"]);
+    report::expect(verify(), 0, &["not reread", "1 attestation,"]);
     witness(&w, TRUSTED, 0, |checkpoint| checkpoint.root = sha256(&[b"another"]));
     report::expect(verify(), 11, &["checkpoint-contradicts"]);
 }

@@ -102,7 +102,7 @@ fn the_report_names_what_a_gap_leaves_unchecked() {
     world.delete_spans(0..3);
     let report = against(&world, &world, 1);
     let verified = format!("entries {} to {} exclusive in 6 spans", world.start(4), world.end(9));
-    for text in [&verified, "known-1 of size", "1 receipts, for entries", "0 of 1 receipts confirmed"] {
+    for text in [&verified, "known-1 of size", "1 receipt, for entries", "0 of 1 receipts confirmed"] {
         says(&report, Verdict::Valid, text);
     }
     assert_eq!(against(&world, &world, 3).coverage.anchors, [world.start(4)]);

@@ -94,7 +94,7 @@ fn a_record_that_cannot_be_compared_confirms_nothing() {
     let (older, newer) = (History::new(&["ab"], None), History::new(&["ab", "ba"], None));
     expect(newer.against("report", &older, "checkpoint"), 12, &["add --archive"]);
     expect(newer.against("report", &older, "archive"), 0, &["confirm it only up to entry 8\n"]);
-    expect(older.against("report", &newer, "receipt"), 0, &[UNCONFIRMED, "1 receipts of entries that are not here"]);
+    expect(older.against("report", &newer, "receipt"), 0, &[UNCONFIRMED, "1 receipt of entries that are not here"]);
     expect(older.against("archive", &newer, "archive"), 12, &["tail-cut"]);
     let (archive, checkpoint) = (newer.path("archive"), older.path("checkpoint"));
     let both = ["--archive", text(&archive), "--known-checkpoint", text(&checkpoint)];
@@ -188,7 +188,7 @@ fn an_export_is_checked_against_the_root_key() {
         &["later entries of tenant acme"],
     );
     for (name, code, cause) in
-        [("summary.csv", 0, "1 added files"), ("Index.html", 2, "no page"), ("keys.jsonl", 10, "differs")]
+        [("summary.csv", 0, "1 added file is"), ("Index.html", 2, "no page"), ("keys.jsonl", 10, "differs")]
     {
         fs::write(export.join(name), "added").unwrap();
         expect(run(&export, &[]), code, &[name, cause]);

@@ -271,7 +271,7 @@ fn a_validly_signed_archive_with_a_decision_that_nobody_made_is_contradicted() {
     let (code, text) = one("forged");
     assert!(code == 20 && text.contains("CONTRADICTED: run forged") && text.contains("DIFFERS"), "{text}");
     let (code, text) = one("honest");
-    assert!(code == 0 && text.contains("1 contradictions are outside this run"), "{text}");
+    assert!(code == 0 && text.contains("1 contradiction is outside this run"), "{text}");
 }
 
 #[test]

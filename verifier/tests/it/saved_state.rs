@@ -50,7 +50,7 @@ fn only_new_spans_are_read_and_the_verdict_says_so() {
         grow(&mut w);
         expect(whole.verify(&w.dir, &view), 0, &["in 5 spans"]);
         flip(&w.spans[0].join("leaves"), 5);
-        expect(auditor.verify(&w.dir, &view), 0, &["in 1 spans"]);
+        expect(auditor.verify(&w.dir, &view), 0, &["in 1 span,"]);
         expect(run(w.dir.path(), &view), 10, &[]);
         w.ledger.cosigned_by = vec![0, 2];
         grow(&mut w);
@@ -91,7 +91,7 @@ fn earlier_records_and_other_options_are_never_skipped() {
     expect(
         auditor.verify(&w.dir, &["--known-checkpoint", text(&w.known(0))]),
         0,
-        &["in 1 spans", "agree at size 18, "],
+        &["in 1 span,", "agree at size 18, "],
     );
     expect(
         auditor.verify(&w.dir, &["--receipt", text(&w.receipt(9))]),

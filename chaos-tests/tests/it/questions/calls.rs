@@ -194,6 +194,21 @@ async fn a_suspended_call_needs_settlement_once_it_cannot_resume() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_presumed_failure_is_marked() {
+    let desk = Desk::start("question-presumed-failures").await;
+    for (amount, status) in [(1, "failure"), (2, "presumed-failure")] {
+        let call = desk.call("a", "pay", &format!(r#"{{"amount": {amount}}}"#)).await;
+        let (id, seq) = (text(&call["decision_id"]), text(&call["seq"]));
+        desk.ok("agent", &format!("complete {id} --seq {seq} --status {status}")).await;
+        let shown = desk.ok("auditor", &format!("calls show {id}")).await.out;
+        assert_eq!(shown.contains("stays charged"), status != "failure", "{shown}");
+    }
+    let calls = desk.json("auditor", "calls").await;
+    let outcomes: Vec<_> = calls.iter().map(|call| json!([call["state"], call["failure_presumed"]])).collect();
+    assert_eq!(outcomes, [json!(["failure", false]), json!(["failure", true])]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_vote_that_granted_nothing_names_no_approver_of_an_allowed_call() {
     let desk = Desk::start("question-partial-votes").await;
     let activate = async |decision: &str| {

@@ -159,7 +159,7 @@ enum Command {
     Receipt(proofs::Receipt),
     /// List seals
     Seals(seals::SealsArgs),
-    /// Seal all entries now and wait for the cosignatures
+    /// Seal all entries now and wait, up to --deadline, until the archive contains them
     Seal(seals::SealArgs),
     /// Fetch and verify the latest cosigned checkpoint
     Checkpoint(seals::CheckpointArgs),

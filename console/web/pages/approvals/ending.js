@@ -42,7 +42,7 @@ const APPROVED_CALLS = {
   running: "The call is running.",
   suspended: "The call started, and its tool suspended it.",
   success: "The call ran and succeeded.",
-  failure: "The call ran and failed without an effect.",
+  failure: "The call ran and failed.",
   "not-observed": "The call ran. Its executor does not see the outcome.",
   unknown: "The call started, and its outcome is unknown.",
   expired: "The call was suspended, and not resumed in time.",

@@ -25,6 +25,10 @@ pub fn describe(record: &Record, decisions: &Decisions<'_>, voters: &Voters, fac
         match code.as_int() {
             Some(211) => facts.add("Code 211", "Too many of the agent&#39;s calls were waiting for approval"),
             Some(911) => facts.add("Code 911", "The call continued an identical call that was suspended"),
+            Some(913) => facts.add(
+                "Code 913",
+                "The failure was inferred from the service&#39;s response, so the call may have had an effect",
+            ),
             _ => continue,
         };
     }

@@ -64,7 +64,7 @@ pub async fn evidence(source: &Source, request: EvidenceRequest, key: &SecretKey
     let expired = selection.has_expired.then(|| "some entries of the run have expired and are omitted".to_owned());
     let omitted = Some(selection.omitted_erasures).filter(|count| *count > 0).map(|count| {
         format!(
-            "the proofs of {count} later erasures do not fit, so the page marks those payloads as withheld; to prove the erasures, \
+            "the proofs of later erasures do not fit ({count} omitted), so the page marks those payloads as withheld; to prove the erasures, \
              select fewer entries or a period that includes the erasures"
         )
     });

@@ -23,7 +23,7 @@ impl Turn<'_> {
             false => Completion::Success,
             true if self.payload.was_not_started() => Completion::Failure,
             true if tool.can_fail_halfway() || may_have_amount => Completion::Unknown,
-            true => Completion::Failure,
+            true => Completion::PresumedFailure,
         };
         call.state.status = Some(status.into());
         // The outcome is worth sending even if the disk is full.

@@ -29,7 +29,7 @@ pub(crate) enum StepError {
     NotACall(String),
     #[error("`{0}` is not a valid call")]
     InvalidCall(String),
-    #[error("`status` must be success, failure, unknown or suspended")]
+    #[error("`status` must be success, failure, presumed-failure, unknown or suspended")]
     UnknownStatus,
     #[error("give either `args` or `inputs`")]
     ArgsAndInputs,

@@ -39,6 +39,7 @@ const NO_RULE: &[(u16, u16, &str)] = &[
     (905, 905, "what a rule that is only tried asks for nobody can approve"),
     (912, 912, "a rule that is only tried prompts nobody"),
     (906, 911, "leases, tokens, memory and messages are not up to rules"),
+    (913, 913, "an executor's report is not up to rules"),
 ];
 
 /// Coverage of the cases: the reason codes that they assert, by mode.

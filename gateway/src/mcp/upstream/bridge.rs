@@ -86,6 +86,7 @@ impl Refusal {
 
     fn reply(&self, id: Option<&Id>) -> Reply {
         let mut reply = Reply::local(self.0, (self.body(id), None));
+        reply.has_no_effect = true;
         if self.0 == StatusCode::TOO_MANY_REQUESTS {
             reply.headers.insert(header::RETRY_AFTER, HeaderValue::from_static("5"));
         }

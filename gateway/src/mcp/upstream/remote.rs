@@ -42,6 +42,7 @@ impl Remote {
             secret_headers: &settings.secret_headers,
             secrets: &settings.secrets,
             secret_origins: &[],
+            no_effect_statuses: &settings.no_effect_statuses,
             ca: settings.ca.as_deref(),
             networks: settings.private_networks.as_ref().unwrap_or(&config.private_networks),
         };
@@ -87,7 +88,7 @@ impl Remote {
         if is_first && is_post && has_no_route && matches!(timeout(PROBE_TIMEOUT, self.listen(caller)).await, Ok(Ok(_)))
         {
             tracing::warn!(server = self.name, "{LEGACY_SERVER}");
-            return Err(Failure::not_done(LEGACY_SERVER));
+            return Err(reply.failure(LEGACY_SERVER.to_owned()));
         }
         Ok(reply)
     }
@@ -113,8 +114,8 @@ impl Remote {
         self.service.url(&Arguments::default(), false)
     }
 
-    /// Sends a request, and returns the reply with its URL. A redirect that asks for the same request within the origin is followed, as when a
-    /// final slash is missing.
+    /// Sends a request, and returns the reply with its URL. A redirect within the origin is followed if the endpoint has moved, as when a final
+    /// slash is missing.
     pub async fn request(
         &self,
         method: Method,
@@ -128,26 +129,51 @@ impl Remote {
         if body.is_some() {
             headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
         }
+        let mut requested = Vec::new();
         for _ in 0..=REDIRECTS_MAX {
-            let response = self.service.send(method.clone(), &url, headers.clone(), body.clone(), caller).await?;
+            url.set_fragment(None);
+            if requested.contains(&url) {
+                return Err(Failure::presumed(format!("{} redirects in a loop", self.name)));
+            }
+            requested.push(url.clone());
+            let response = self
+                .service
+                .send((method.clone(), method.is_safe()), &url, headers.clone(), body.clone(), caller)
+                .await?;
             let status = response.status();
             match redirect_target(&url, &response) {
-                Some(next) if next.origin() == url.origin() && matches!(status.as_u16(), 307 | 308) => url = next,
+                Some(next)
+                    if next.origin() == url.origin()
+                        && matches!(status.as_u16(), 307 | 308)
+                        && (body.is_none()
+                            || self.service.has_no_effect(status)
+                            || Box::pin(self.has_moved((&url, &next), &headers, caller)).await) =>
+                {
+                    url = next;
+                }
                 next if status.is_redirection() => {
                     let target =
                         next.map(|next| format!(" to {}://{}", next.scheme(), authority(&next))).unwrap_or_default();
                     let message =
                         format!("{} redirects ({status}){target}, which is not followed; correct its url", self.name);
-                    return Err(Failure {
-                        // Servers send these after they have processed a request.
-                        may_have_run: matches!(status.as_u16(), 302 | 303),
-                        message: self.secrets.scrub(&message),
-                        output: None,
-                    });
+                    // Servers send these two after they have processed a request.
+                    let looks_refused = !matches!(status.as_u16(), 302 | 303);
+                    return Err(self.service.failure(status, looks_refused, self.secrets.scrub(&message)));
                 }
-                _ => return Ok((Reply::new(response, self.secrets.clone(), self.large_replies.ticket())?, url)),
+                _ => {
+                    let mut reply = Reply::new(response, self.secrets.clone(), self.large_replies.ticket())?;
+                    reply.has_no_effect = self.service.has_no_effect(status);
+                    return Ok((reply, url));
+                }
             }
         }
-        Err(format!("{} redirects more than {REDIRECTS_MAX} times", self.name).into())
+        Err(Failure::presumed(format!("{} redirects more than {REDIRECTS_MAX} times", self.name)))
+    }
+
+    /// Whether an empty message gets the same redirect. If not, the server has read the request and may have acted on it.
+    async fn has_moved(&self, (from, to): (&Url, &Url), headers: &HeaderMap, caller: &Requester) -> bool {
+        let probe =
+            self.service.send((Method::POST, true), from, headers.clone(), Some(Bytes::from_static(b"{}")), caller);
+        probe.await.is_ok_and(|response| redirect_target(from, &response).as_ref() == Some(to))
     }
 }

@@ -11,7 +11,7 @@ use url::Url;
 use super::remote::Remote;
 use super::session::Session;
 use crate::error::Failure;
-use crate::mcp::reply::{Reply, may_have_run};
+use crate::mcp::reply::Reply;
 use crate::oauth::requester::Requester;
 
 /// The URL that takes the messages of one session.
@@ -21,16 +21,14 @@ impl Endpoint {
     /// Sends a message. A server that no longer knows the session ends it.
     pub async fn post(&self, message: Bytes, caller: &Requester, session: &CancellationToken) -> Result<(), Failure> {
         let Endpoint(remote, url) = self;
-        match remote.request(Method::POST, url.clone(), HeaderMap::new(), Some(message), caller).await?.0.status {
+        let (reply, _) = remote.request(Method::POST, url.clone(), HeaderMap::new(), Some(message), caller).await?;
+        match reply.status {
             status if status.is_success() => Ok(()),
             StatusCode::NOT_FOUND => {
                 session.cancel();
-                Err(format!("{} no longer knows this session; start a new one", remote.name).into())
+                Err(reply.failure(format!("{} no longer knows this session; start a new one", remote.name)))
             }
-            status => Err(Failure {
-                may_have_run: may_have_run(status),
-                ..Failure::not_done(format!("{} did not accept the message ({status})", remote.name))
-            }),
+            status => Err(reply.failure(format!("{} did not accept the message ({status})", remote.name))),
         }
     }
 }

@@ -68,10 +68,10 @@ tools.four.http = {{ method = "POST", url = "http://UPSTREAM/say?status={{code}}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_get_that_may_have_acted_keeps_its_amount() {
-    let policy = "contract: [{id: cap, tools: [one, two, three], require: [{sum: n, per: day, op: '<=', value: 40}]}]";
+    let policy = "contract: [{id: cap, tools: [one, two, three], require: [{sum: n, per: day, op: '<=', value: 60}]}]";
     let config = r#"
 tools.one.http.url = "http://UPSTREAM/say"
-tools.two.http.url = "http://UPSTREAM/moved"
+tools.two.http = { url = "http://UPSTREAM/moved", redirect_origins = ["http://UPSTREAM"] }
 tools.three = { only_reads = true, http.url = "http://UPSTREAM/say" }"#;
     let rig = Rig::start(Options { policy, config, ..Options::default() }).await;
     let arguments = json!({"n": 10, "status": 500});
@@ -97,7 +97,8 @@ tools.three = { only_reads = true, http.url = "http://UPSTREAM/say" }"#;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_redirect_never_repeats_a_request() {
-    let config = r#"tools.one = { only_reads = false, http.url = "http://UPSTREAM/moved" }"#;
+    let config = r#"
+tools.one = { only_reads = false, http = { url = "http://UPSTREAM/moved", redirect_origins = ["http://UPSTREAM"] } }"#;
     let rig = Rig::start(Options { config, ..Options::default() }).await;
     for (sent, (code, status)) in (1..).zip([(302, "unknown"), (308, "failed")]) {
         let result = rig.call("one", json!({"status": code, "to": "#again"})).await;
@@ -125,6 +126,7 @@ async fn check_opens_everything_that_the_configuration_names() {
         ("token_file = 'auditor.token'", "ROLE_NOT_PERMITTED"),
         ("tls = { cert = 'missing.pem', key = 'key' }", "missing.pem"),
         ("tools.x.seconds = 3", "exactly one"),
+        ("tools.x.http = { url = 'https://orders.test/', no_effect_statuses = [200] }", "from 300 to 599"),
         ("tools.x.sql.sqlite = 'missing.db'", "missing.db"),
         ("tools.x.sql = { postgres = 'db.url', statement = 'select * from missing' }", "does not exist"),
         ("tools.x.shell = { command = ['no-such-program'], folder = '.' }", "no-such-program"),

@@ -11,6 +11,7 @@ mod mcp_bridge;
 mod mcp_http;
 mod one_reading;
 mod recorded;
+mod refusals;
 mod replicas;
 mod results;
 pub mod rig;

@@ -44,7 +44,7 @@ pub(super) fn complete(recorded: &Recorded, body: &ToolResponse, payloads: &impl
     CommandBody::Execution(Box::new(ExecutionCommand::Complete(Complete {
         decision_id: body.decision_id.clone(),
         seq: body.decision,
-        status: body.status,
+        status: body.reported_status(),
         duration_ms: body.duration_ms,
         content_type: content_type.unwrap_or_else(|| "application/json".to_owned()),
         output: stand_in(recorded, OUTPUT_ROLE, payloads).unwrap_or_default(),

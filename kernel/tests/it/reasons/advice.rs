@@ -158,6 +158,10 @@ const ADVICE: &[(ReasonCode, &str)] = &[
     (CapabilityGranted, "Make the calls that the lease covers before it expires."),
     (Resumed, "Nothing; redeem the decision before continuing the call."),
     (ConfirmAtKeyboard, "Ask the person at the keyboard, and run the call only if they confirm it."),
+    (
+        FailurePresumed,
+        "To have the amount returned, list the status in the gateway's `no_effect_statuses`, if it proves that nothing ran.",
+    ),
     (AllowedRulesPassed, "Nothing; redeem the decision before acting on it."),
     (AllowlistMatch, "Nothing; redeem the decision before acting on it."),
     (ContractSatisfied, "Nothing; redeem the decision before acting on it."),

@@ -282,7 +282,7 @@ class CompleteRequest(TypedDict, total=False):
     redacted_base64: str
     request_id: str
     seq: int
-    status: Literal["success", "failure", "unknown", "not-observed", "suspended"]
+    status: Literal["success", "failure", "unknown", "not-observed", "suspended", "presumed-failure"]
     taint: list[TaintLabel]
     usage: Usage
 

@@ -169,6 +169,7 @@ impl Permit {
     }
 
     /// Whether the call may count towards a sum. The outcome `failure` then returns its amount, so report that only if the call surely had no effect.
+    /// `presumed-failure` keeps the amount.
     pub fn may_have_amount(&self) -> bool {
         self.is_resumed || self.has_payload("accumulate") != Some(false)
     }
@@ -176,9 +177,20 @@ impl Permit {
     /// Whether the policy declares the requested tool without `category: read`. It says nothing about a replacement, and is `false` for a
     /// resumed call, without a receipt, and before kernel version 12.
     pub fn is_declared_as_write(&self) -> bool {
+        self.declared_effect() == Some(true)
+    }
+
+    /// Whether the receipt shows that the policy declares the tool with `category: read`, and the call is neither replaced nor resumed. Before
+    /// kernel version 12, every declared tool counts.
+    pub fn is_declared_as_read(&self) -> bool {
+        !self.is_replaced && !self.is_resumed && self.declared_effect() == Some(false)
+    }
+
+    /// Whether the decision says that the requested tool acts; `None` without a receipt or a declaration.
+    fn declared_effect(&self) -> Option<bool> {
         let body = self.read_entry(|entry| entry.body_value().ok()).flatten();
-        let declared = body.filter(|body| body.get("tool_schema").is_some());
-        declared.and_then(|body| body.get("effects")?.get("acts")?.as_bool()) == Some(true)
+        let declared = body.filter(|body| body.get("tool_schema").is_some())?;
+        Some(declared.get("effects").and_then(|effects| effects.get("acts")?.as_bool()) == Some(true))
     }
 
     /// Whether the decision's entry has a payload of this role; `None` without a receipt.

@@ -95,7 +95,7 @@ impl Guard {
     pub async fn suspend(&self, permit: &Permit, outcome: Outcome) -> Result<String, RecordError> {
         match self.report(permit, Outcome { status: v1::Completion::Suspended, ..outcome.clone() }, None).await {
             Ok((_, ruling)) if ruling.verdict() != v1::Verdict::Allow => {}
-            Err(ClientError::Refused { code, .. }) if ["NEEDS_KERNEL", "MALFORMED"].contains(&code.as_str()) => {}
+            Err(error) if super::is_unsupported(&error) => {}
             reported => return ruled(reported).map(|(shown, _)| shown),
         }
         self.complete(permit, outcome).await

@@ -394,7 +394,7 @@ impl Guard {
         let Outcome { status, output, labels } = outcome;
         let (shown, fulfilled) = permit.redaction.shown(&output).map(|shown| (shown.text, shown.fulfilled)).unzip();
         let (content_type, recorded) = payload(&output);
-        let request = v1::CompleteRequest {
+        let mut request = v1::CompleteRequest {
             request_id: Client::request_id()?,
             decision_id: permit.decision_id.clone(),
             seq: permit.seq,
@@ -410,7 +410,21 @@ impl Guard {
         let send = |client: Client, request, deadline| async move {
             client.complete_as_redeemer(request, &permit.redemption, deadline).await
         };
-        let ruling = send_to(self.reporter(), &request, send).await?;
+        let ruling = loop {
+            match send_to(self.reporter(), &request, send).await {
+                // Before kernel version 13, no failure returns an amount.
+                Err(error) if request.status() == v1::Completion::PresumedFailure && is_unsupported(&error) => {
+                    request.set_status(v1::Completion::Failure);
+                    request.request_id = Client::request_id()?;
+                }
+                ruling => break ruling?,
+            }
+        };
         Ok((shown.unwrap_or(output), ruling))
     }
+}
+
+/// Whether the active kernel version, or the node itself, does not know the status of a report.
+fn is_unsupported(error: &ClientError) -> bool {
+    matches!(error, ClientError::Refused { code, .. } if ["NEEDS_KERNEL", "MALFORMED"].contains(&code.as_str()))
 }

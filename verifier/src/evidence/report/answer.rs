@@ -9,7 +9,7 @@ use crate::args::Format;
 use crate::evidence::failure::Failure;
 use crate::evidence::lines::{Lines, Summary, completeness, envelope, json_line, labelled, to_text};
 use crate::input::Beside;
-use crate::terminal::printable;
+use crate::terminal::{counted, printable};
 
 const JSON_FORMAT: &str = "assent/report-verification/1";
 
@@ -95,7 +95,8 @@ impl Verified {
         if self.report.predates_tenant {
             extent.push_str(", in which the tenant did not exist yet");
         }
-        let subject = format!("{entries} entries of tenant {} in {}; {extent}", self.selector.tenant, self.origin);
+        let subject =
+            format!("{} of tenant {} in {}; {extent}", counted(entries, "entry"), self.selector.tenant, self.origin);
         let hold = match results.iter().filter(|result| result.is_vacuous()).count() {
             0 => "hold".to_owned(),
             vacuous => format!("hold ({vacuous} with NO MATCHING CALL)"),

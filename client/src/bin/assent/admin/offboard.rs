@@ -8,7 +8,7 @@ use serde_json::json;
 
 use crate::connection::context::Context;
 use crate::terminal::confirm;
-use crate::terminal::output::{CliError, fields, warn};
+use crate::terminal::output::{CliError, counted, fields, warn};
 use crate::terminal::response::recorded;
 
 /// The interval between two progress notes.
@@ -76,7 +76,10 @@ async fn complete(
             return Ok(response);
         }
         if noted.elapsed() >= PROGRESS_EVERY {
-            warn(&format!("still reading the bucket's legal holds: {} spans so far", response.checked_spans));
+            warn(&format!(
+                "still reading the bucket's legal holds: {} so far",
+                counted(response.checked_spans, "span")
+            ));
             noted = Instant::now();
         }
     }
@@ -84,13 +87,16 @@ async fn complete(
 
 fn describe(tenant: &str, plan: &v1::OffboardTenantResponse) -> String {
     let live = format!(
-        "at least {} open runs, {} open intents, {} waiting calls and {} memory values",
-        plan.open_runs, plan.open_intents, plan.waiting_calls, plan.memory_values
+        "at least {}, {}, {} and {}",
+        counted(plan.open_runs, "open run"),
+        counted(plan.open_intents, "open intent"),
+        counted(plan.waiting_calls, "waiting call"),
+        counted(plan.memory_values, "memory value")
     );
     fields(&[
         ("tenant", tenant.to_owned()),
-        ("legal holds", format!("none ({} spans checked in the bucket)", plan.checked_spans)),
-        ("destroys", format!("the payloads of {} entries, including policies", plan.entries)),
+        ("legal holds", format!("none ({} checked in the bucket)", counted(plan.checked_spans, "span"))),
+        ("destroys", format!("the payloads of {}, including policies", counted(plan.entries, "entry"))),
         ("removes", live),
         ("keeps", "the entries and their proofs".to_owned()),
     ])

@@ -64,7 +64,7 @@ fn to_text(status: &v1::RetentionResponse) -> String {
         shown.push(("off-boarded", format!("{}; its state {state}", status.offboarded)));
     }
     for class in &status.classes {
-        let duration = if class.days == 0 { "unlimited".to_owned() } else { counted(class.days.into(), "day") };
+        let duration = if class.days == 0 { "unlimited".to_owned() } else { counted(class.days, "day") };
         shown.push(("class", format!("{duration}, from entry {}", class.from_seq)));
     }
     shown.extend(

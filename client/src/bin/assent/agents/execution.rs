@@ -63,8 +63,10 @@ pub struct RedeemArgs {
 pub enum Ended {
     /// The call succeeded
     Success,
-    /// The call failed
+    /// The call failed and had no effect
     Failure,
+    /// The call seems to have had no effect; its amount stays charged
+    PresumedFailure,
     /// The call may or may not have had its effect
     Unknown,
     /// The call has paused; an identical call in the same run resumes it
@@ -148,6 +150,7 @@ pub async fn complete(context: &Context, args: CompleteArgs) -> Result<ExitCode,
     let status = match args.status {
         Ended::Success => v1::Completion::Success,
         Ended::Failure => v1::Completion::Failure,
+        Ended::PresumedFailure => v1::Completion::PresumedFailure,
         Ended::Unknown => v1::Completion::Unknown,
         Ended::Suspended => v1::Completion::Suspended,
     };

@@ -6,7 +6,7 @@ use clap::{Args, Subcommand};
 use crate::connection::context::Context;
 use crate::terminal::clock;
 use crate::terminal::lists::{self, ListArgs};
-use crate::terminal::output::CliError;
+use crate::terminal::output::{CliError, counted};
 use crate::terminal::response::recorded;
 
 /// Signal commands.
@@ -52,7 +52,7 @@ pub async fn run(context: &Context, command: Signal) -> Result<(), CliError> {
         (None, None) => ("tenant", String::new()),
     };
     let about = if name.is_empty() { "the tenant".to_owned() } else { format!("{scope} {name}") };
-    let text = format!("signals about {about} reported for {} seconds", args.ttl);
+    let text = format!("signals about {about} reported for {}", counted(args.ttl, "second"));
     let request = v1::ReportSignalRequest {
         request_id: context.request_id(),
         scope: scope.to_owned(),

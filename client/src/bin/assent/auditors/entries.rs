@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use crate::connection::context::Context;
 use crate::getting_started::calls::verdict_text;
 use crate::terminal::clock;
-use crate::terminal::output::{CliError, EXPIRED_NOTE, Out, fields, plain, warn};
+use crate::terminal::output::{CliError, EXPIRED_NOTE, Out, counted, fields, plain, warn};
 
 /// Which entries.
 #[derive(Debug, Args)]
@@ -286,8 +286,13 @@ fn full(leaf: &[u8]) -> Result<String, CliError> {
         ("leaf hash", leaf_hash(leaf).to_string()),
     ]);
     for payload in view.payloads() {
-        let text =
-            format!("{} {} ({}, {} bytes)", payload.role, payload.commitment, payload.content_type, payload.length);
+        let text = format!(
+            "{} {} ({}, {})",
+            payload.role,
+            payload.commitment,
+            payload.content_type,
+            counted(payload.length, "byte")
+        );
         pairs.push(("payload", text));
     }
     if view.kind == kind::DECISION {

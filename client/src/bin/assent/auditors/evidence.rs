@@ -13,7 +13,7 @@ use serde_json::json;
 use crate::connection::context::Context;
 use crate::files;
 use crate::files::staged::StagedDirectory;
-use crate::terminal::output::{CliError, warn};
+use crate::terminal::output::{CliError, counted, warn};
 
 /// The program that a directory names as its maker.
 pub const PROGRAM: &str = concat!("assent ", env!("CARGO_PKG_VERSION"));
@@ -110,8 +110,9 @@ fn summary(out: &Path, page: &Page, payloads: usize, has_loss: bool) -> String {
         Completeness::Unproven => "completeness is not proven; only a tenant's whole period can prove it".to_owned(),
     };
     let (Page { entries, withheld, erased, .. }, directory) = (page, out.display());
+    let (entries, payloads) = (counted(entries, "entry"), counted(payloads, "payload"));
     format!(
-        "{entries} entries and {payloads} payloads in {directory} ({withheld} withheld, {erased} erased)\n{completeness}\n\
+        "{entries} and {payloads} in {directory} ({withheld} withheld, {erased} erased)\n{completeness}\n\
          open {}; verify with: assent-verify evidence {directory} --root-key FILE --require-page",
         out.join(PAGE).display()
     )

@@ -8,14 +8,14 @@ use assent_ledger::keys::Role;
 use assent_ledger::note::Note;
 use assent_ledger::receipt::{Receipt as LedgerReceipt, VerifiedReceipt};
 use assent_ledger::seal::KeyEndorsed;
-use assent_sdk::{TlogProof, TlogProofError};
+use assent_sdk::{ClientError, TlogProof, TlogProofError, TrustError};
 use clap::{Args, Subcommand};
 use serde_json::json;
 
 use crate::connection::context::Context;
 use crate::files;
 use crate::operators::keys;
-use crate::terminal::output::{CliError, fields};
+use crate::terminal::output::{CliError, counted, fields};
 
 /// Arguments of `assent prove`.
 #[derive(Debug, Args)]
@@ -70,11 +70,12 @@ pub async fn prove(context: &Context, args: ProveArgs) -> Result<(), CliError> {
     });
     context.out().emit(&value, || {
         format!(
-            "entry {} is in {} at size {} under root {}, cosigned by {cosigners} nodes; proof in {}",
+            "entry {} is in {} at size {} under root {}, cosigned by {}; proof in {}",
             args.seq,
             checkpoint.origin,
             checkpoint.size,
             checkpoint.root,
+            counted(cosigners, "node"),
             args.out.display()
         )
     })
@@ -94,8 +95,8 @@ pub async fn check_proof(context: &Context, args: CheckProofArgs) -> Result<(), 
     let (checkpoint, cosigners) = match &args.endorsements {
         Some(list) => (offline_checkpoint(context, list, &proof.checkpoint)?, None),
         None => {
-            let (client, trust) = context.verifying_client()?;
-            let checked = trust.checkpoint(&client, &proof.checkpoint).await?;
+            let (client, trust) = context.verifying_client().map_err(online_error)?;
+            let checked = trust.checkpoint(&client, &proof.checkpoint).await.map_err(|e| online_error(e.into()))?;
             let count = checked.cosigned.valid.len();
             (checked.verified, Some(count))
         }
@@ -111,7 +112,8 @@ pub async fn check_proof(context: &Context, args: CheckProofArgs) -> Result<(), 
         "type": view.kind, "time": view.time.to_string(),
     });
     context.out().emit(&value, || {
-        let cosigned = cosigners.map_or("cosignatures not counted".to_owned(), |n| format!("cosigned by {n} nodes"));
+        let cosigned =
+            cosigners.map_or("cosignatures not counted".to_owned(), |n| format!("cosigned by {}", counted(n, "node")));
         format!(
             "VALID: entry {} ({}, {}) is in {} at size {}, {cosigned}",
             proof.index,
@@ -121,6 +123,27 @@ pub async fn check_proof(context: &Context, args: CheckProofArgs) -> Result<(), 
             checkpoint.size()
         )
     })
+}
+
+/// Converts the error of a check with a node's keys: either the file is not valid, or the keys are unavailable.
+fn online_error(error: CliError) -> CliError {
+    let advice = "this check needs the signing keys from a node, or from the operator's --endorsements FILE with --root-key and --origin";
+    match error {
+        CliError::Client(ClientError::Untrusted(cause))
+            if matches!(
+                *cause,
+                TrustError::Checkpoint(_)
+                    | TrustError::Cosignature(_)
+                    | TrustError::Quorum { .. }
+                    | TrustError::Receipt(_)
+                    | TrustError::NoReceipt
+            ) =>
+        {
+            CliError::Failed(format!("NOT VALID: {cause}"))
+        }
+        CliError::Usage(cause) => CliError::Usage(format!("{advice}: {cause}")),
+        cause => CliError::Failed(format!("{advice}: {cause}")),
+    }
 }
 
 /// Verifies a checkpoint with the log key that a list endorses for its size.
@@ -150,9 +173,9 @@ pub async fn receipt(context: &Context, command: Receipt) -> Result<(), CliError
         let verified = match &endorsements {
             Some(list) => offline_receipt(context, list, line)?,
             None => {
-                let connected = online.take().map_or_else(|| context.verifying_client(), Ok)?;
+                let connected = online.take().map_or_else(|| context.verifying_client(), Ok).map_err(online_error)?;
                 let (client, trust) = &*online.insert(connected);
-                trust.receipt(client, line).await?
+                trust.receipt(client, line).await.map_err(|e| online_error(e.into()))?
             }
         };
         print_receipt(context, &verified)?;
@@ -196,4 +219,21 @@ fn offline_receipt(context: &Context, list: &std::path::Path, bytes: &[u8]) -> R
         return Err(not_valid(&format!("no receipt key {} is endorsed for size {size}", receipt.key_name)));
     };
     receipt.verify(&origin, node, &key.public_key).map_err(|e| not_valid(&e))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_fault_of_the_file_is_reported_as_not_valid() {
+        let message = |cause: TrustError| online_error(ClientError::from(cause).into()).to_string();
+        let checkpoint = Checkpoint::parse("forged").unwrap_err();
+        let receipt = LedgerReceipt::parse(b"forged").unwrap_err();
+        for cause in [TrustError::Checkpoint(checkpoint), TrustError::Receipt(receipt), TrustError::NoReceipt] {
+            assert!(message(cause).starts_with("NOT VALID: "));
+        }
+        let text = message(TrustError::Chain { seq: assent_ledger::ids::Seq(1), what: "it is not a system entry" });
+        assert!(text.contains("--endorsements") && !text.contains("NOT VALID"), "{text}");
+    }
 }

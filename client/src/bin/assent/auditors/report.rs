@@ -20,7 +20,7 @@ use crate::connection::context::Context;
 use crate::files;
 use crate::files::staged::StagedDirectory;
 use crate::terminal::clock;
-use crate::terminal::output::{CliError, warn};
+use crate::terminal::output::{CliError, counted, warn};
 
 /// Arguments of `assent report`.
 #[derive(Debug, Args)]
@@ -148,8 +148,9 @@ fn summary(report: &Report, losses: &[Loss], out: &Path, until: Option<Time>, pa
         None => " --payloads FILE".to_owned(),
     };
     let (Report { entries, calls, .. }, directory) = (report, out.display());
+    let (entries, calls) = (counted(entries, "entry"), counted(calls, "call"));
     format!(
-        "{entries} entries and {calls} calls in {directory}\n{completeness}\n{results}\
+        "{entries} and {calls} in {directory}\n{completeness}\n{results}\
          open {}; verify with: assent-verify report {directory} --root-key FILE{option}",
         out.join(PAGE).display()
     )

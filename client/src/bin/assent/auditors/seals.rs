@@ -1,9 +1,9 @@
 //! `assent seals`, `seal` and `checkpoint`.
 
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use assent_sdk::{Client, ClientError, v1};
+use assent_sdk::{ClientError, Deadline, v1};
 use clap::Args;
 use serde_json::json;
 
@@ -12,10 +12,8 @@ use crate::files;
 use crate::terminal::output::{CliError, fields, table, warn};
 use crate::terminal::response::recorded;
 
-/// Longest wait for the cosignatures of a seal.
-const COSIGNED_WAIT: Duration = Duration::from_secs(5);
-/// Time between two looks for them.
-const COSIGNED_POLL: Duration = Duration::from_millis(50);
+/// Interval between polls for a seal's progress.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Which seals.
 #[derive(Debug, Args)]
@@ -28,7 +26,7 @@ pub struct SealsArgs {
     limit: u32,
 }
 
-/// A seal now; it waits for the cosignatures.
+/// Arguments of `assent seal`.
 #[derive(Debug, Args)]
 pub struct SealArgs {}
 
@@ -93,27 +91,31 @@ pub async fn seal(context: &Context, _: SealArgs) -> Result<(), CliError> {
             answer => break answer?,
         }
     };
-    if !is_cosigned(context, &client, answer.first_seq).await? {
-        warn(&format!(
-            "no quorum has cosigned the seal yet; `assent seals` with --from {} shows when it has",
-            answer.first_seq + 1
-        ));
+    if let Some(warning) =
+        await_anchor(answer.first_seq, context.deadline(), |until| client.archive_status(until)).await
+    {
+        warn(&warning);
     }
     recorded(context, &answer, "sealed")
 }
 
-/// Waits until a checkpoint covers the seal, so that proofs of what it seals can be made at once.
-async fn is_cosigned(context: &Context, client: &Client, seal: u64) -> Result<bool, CliError> {
-    let until = Instant::now() + COSIGNED_WAIT;
-    while Instant::now() < until {
-        match client.checkpoint(context.deadline()).await {
-            Ok(newest) if newest.size > seal => return Ok(true),
-            // A ledger has no checkpoint before its first seal is co-signed.
-            Ok(_) | Err(ClientError::Refused { .. }) => tokio::time::sleep(COSIGNED_POLL).await,
-            Err(error) => return Err(error.into()),
+/// Polls until the archive contains the seal at position `seal`. Returns a warning if the deadline passes first.
+async fn await_anchor<F>(seal: u64, until: Deadline, status: impl Fn(Deadline) -> F) -> Option<String>
+where
+    F: Future<Output = Result<v1::ArchiveStatusResponse, ClientError>>,
+{
+    let mut pending = "the seal's progress is unknown";
+    while !until.has_passed() {
+        match status(until).await {
+            Ok(status) if status.anchored_size > seal => return None,
+            Ok(status) if status.cosigned_size > seal => pending = "the seal is cosigned, but not in the archive yet",
+            Ok(_) => pending = "no quorum has cosigned the seal yet",
+            // The seal is recorded, so a failed poll must not fail the command.
+            Err(_) => break,
         }
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
-    Ok(false)
+    Some(format!("{pending}; `assent anchor status` shows when the archive reaches size {}", seal + 1))
 }
 
 pub async fn checkpoint(context: &Context, args: CheckpointArgs) -> Result<(), CliError> {
@@ -141,4 +143,28 @@ pub async fn checkpoint(context: &Context, args: CheckpointArgs) -> Result<(), C
             ("cosigned by", cosigners.join(", ")),
         ])
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+    use std::future::ready;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_seal_waits_for_the_archive_until_the_deadline() {
+        let status = |cosigned_size, anchored_size| {
+            ready(Ok(v1::ArchiveStatusResponse { cosigned_size, anchored_size, ..Default::default() }))
+        };
+        let size = Cell::new(6);
+        let growing = |_| status(8, size.replace(size.get() + 1));
+        assert_eq!(await_anchor(7, Deadline::after(Duration::from_secs(60)), growing).await, None);
+        assert_eq!(size.get(), 9);
+        for (cosigned, expected) in [(7, "no quorum has cosigned"), (8, "not in the archive yet")] {
+            let until = Deadline::after(Duration::from_millis(500));
+            let warning = await_anchor(7, until, |_| status(cosigned, 7)).await.unwrap();
+            assert!(warning.contains(expected) && warning.ends_with("size 8"), "{warning}");
+        }
+    }
 }

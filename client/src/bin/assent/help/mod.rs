@@ -32,7 +32,7 @@ TIME is RFC 3339 with any offset (2026-01-02T03:04:05+01:00), a date (2026-01-02
 A time without an offset is UTC.
 DURATION is a number with a unit (45s, 90m, 1h30m, 7d, 2w), or a number of seconds.
 
-Exit codes: 0 success, 1 error, 2 invalid usage, 3 not allowed or a failed check, 141 output closed.
+Exit codes: 0 success, 1 error, 2 invalid usage, 3 not allowed or a failed attack or conformance test, 141 output closed.
 Errors go to standard error and state whether anything was recorded.";
 
 /// The headings, each with those of its commands that this build has.

@@ -16,7 +16,7 @@ use crate::connection::local_node::LocalNode;
 use crate::files;
 use crate::policies::activation::{self, Policy};
 use crate::terminal::lists::{self, ListArgs};
-use crate::terminal::output::{CliError, warn};
+use crate::terminal::output::{CliError, counted_as, warn};
 use crate::terminal::response::recorded;
 
 /// Most files beside a bundle that are named.
@@ -200,7 +200,11 @@ pub fn read(source: &Path) -> Result<Vec<u8>, CliError> {
         warn(&format!("{}: not part of the bundle, ignored", path.display()));
     }
     if more > 0 {
-        warn(&format!("{}: {more} more files are not part of the bundle", source.display()));
+        warn(&format!(
+            "{}: {} not part of the bundle",
+            source.display(),
+            counted_as(more, "more file is", "more files are")
+        ));
     }
     Ok(read.bytes)
 }

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use assent_bundles::apply::ApplyError;
+pub use assent_calls::{counted, counted_as};
 use assent_mcp::stdio::ProxyError;
 use assent_mcp::stdio::install::InstallError;
 use assent_sdk::ClientError;
@@ -197,11 +198,6 @@ pub fn plain_lines(text: &str) -> Cow<'_, str> {
 pub fn plain_json(json: &str) -> Cow<'_, str> {
     let escape = |c: char| c.encode_utf16(&mut [0; 2]).iter().map(|unit| format!("\\u{unit:04x}")).collect();
     escaped(json, |rest| rest.starts_with('\n'), escape)
-}
-
-/// A number with its noun, whose plural ends in s.
-pub fn counted(count: u64, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
 /// Lays out rows under a heading in aligned columns; the last column is not padded.

@@ -14,7 +14,7 @@ use crate::connection::credentials::LocalRole;
 use crate::files;
 use crate::files::key_files::public_key;
 use crate::terminal::clock::now;
-use crate::terminal::output::{CliError, fields, table};
+use crate::terminal::output::{CliError, counted, fields, table};
 
 /// The longest life of a message.
 const LIFE_MICROS: u64 = 24 * 3_600 * 1_000_000;
@@ -98,7 +98,7 @@ fn to_json(response: &v1::ReadMessageResponse, message: &v1::RecordMessageReques
 }
 
 fn to_text(response: &v1::ReadMessageResponse, message: &v1::RecordMessageRequest) -> String {
-    let binary = |_| format!("{} bytes that are not UTF-8; save them with --out", message.payload.len());
+    let binary = |_| format!("{}, not UTF-8; save the payload with --out", counted(message.payload.len(), "byte"));
     let mut pairs = vec![
         ("signature", format!("verified: key {}, {}", message.key_id, hex::encode(&response.public_key))),
         ("key replaced", response.key_retired.clone()),

@@ -20,7 +20,7 @@ use super::errors::failed;
 use crate::connection::context::Context;
 use crate::connection::tenant_scope;
 use crate::files;
-use crate::terminal::output::{CliError, warn};
+use crate::terminal::output::{CliError, counted, warn};
 
 pub async fn run(context: &Context, args: &ExportArgs) -> Result<(), CliError> {
     if args.payloads || args.payload_keys {
@@ -48,7 +48,7 @@ pub async fn run(context: &Context, args: &ExportArgs) -> Result<(), CliError> {
     let counts = write_file(&mut records, is_yaml, &args.out).await?;
     context.out().emit(&json!({"file": args.out, "records": counts}), || {
         let kinds: Vec<String> = counts.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
-        format!("{} records in {}: {}", counts.values().sum::<u64>(), args.out.display(), kinds.join(", "))
+        format!("{} in {}: {}", counted(counts.values().sum::<u64>(), "record"), args.out.display(), kinds.join(", "))
     })
 }
 

@@ -36,7 +36,7 @@ use self::errors::failed;
 use self::gaps::Gaps;
 use self::hashes::LeafHashes;
 use crate::connection::context::Context;
-use crate::terminal::output::{CliError, warn};
+use crate::terminal::output::{CliError, counted, warn};
 
 /// Arguments of `assent export`.
 #[derive(Debug, Args)]
@@ -142,20 +142,29 @@ async fn copy_ledger(context: &Context, args: ExportArgs) -> Result<(), CliError
     });
     context.out().emit(&value, || {
         let (new, directory, Checkpoint { root, size, .. }) = (count - resumed, args.out.display(), checkpoint);
-        let count = count - start;
-        let mut text = format!("{count} entries ({new} new) in {directory}; root {root} verified at size {size}");
+        let entries = counted(count - start, "entry");
+        let mut text = format!("{entries} ({new} new) in {directory}; root {root} verified at size {size}");
         if start > 0 {
             text.push_str(&format!("; begins at entry {start}"));
         }
         if hashes_only > 0 {
-            let which = if has_expired || copy.tally().gaps.exist { "that have expired or belong to" } else { "of" };
-            text.push_str(&format!("; {hashes_only} entries {which} other tenants are hashes only"));
+            text.push_str(&hashes_only_note(hashes_only, has_expired || copy.tally().gaps.exist));
         }
         if let Some(opened) = &opened {
-            text.push_str(&format!("; {} payloads opened, {} erased or not readable", opened.written, opened.gone));
+            let written = counted(opened.written, "payload");
+            text.push_str(&format!("; {written} opened, {} erased or not readable", opened.gone));
         }
         text
     })
+}
+
+fn hashes_only_note(count: u64, has_expired: bool) -> String {
+    let (singular, plural) =
+        if has_expired { ("that has expired or belongs to", "that have expired or belong to") } else { ("of", "of") };
+    match count {
+        1 => format!("; 1 entry {singular} another tenant is a hash only"),
+        _ => format!("; {count} entries {plural} other tenants are hashes only"),
+    }
 }
 
 /// Returns whether the node skipped expired entries.
@@ -184,6 +193,8 @@ fn check_root(tally: &Tally, checkpoint: &Checkpoint) -> Result<(), CliError> {
         Some(root) => {
             format!("NOT VALID: the entries give root {root} at size {size}, but the signed root is {signed}")
         }
-        None => format!("the node returned {} entries, fewer than the checkpoint's {size}; retry", tally.count),
+        None => {
+            format!("the node returned {}, fewer than the checkpoint's {size}; retry", counted(tally.count, "entry"))
+        }
     }))
 }

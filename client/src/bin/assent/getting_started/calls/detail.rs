@@ -116,7 +116,9 @@ fn facts(call: &CallRecord) -> Vec<(&'static str, String)> {
         pairs.extend(identity.claims.iter().map(|claim| ("claim", format!("{} = {}", claim.name, claim.value))));
     }
     pairs.extend(call.votes().map(|vote| ("approver", vote_text(call, vote))));
-    pairs.extend([("outcome", call.outcome_text().to_owned()), ("duration", display::duration(call))]);
+    let remark =
+        if call.is_failure_presumed { " (presumed from the service's response; any amount stays charged)" } else { "" };
+    pairs.extend([("outcome", format!("{}{remark}", call.outcome_text())), ("duration", display::duration(call))]);
     pairs
 }
 

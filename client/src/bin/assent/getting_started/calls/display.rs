@@ -70,7 +70,7 @@ pub fn to_json(call: &CallRecord) -> Value {
         "votes": counted_votes(call).map(vote).collect::<Vec<_>>(), "outcome": call.state.outcome_name(),
         "duration_ms": call.duration_ms, "identity": effects.identity, "call_id": call.call_id(), "state": call.state,
         "expiry": call.expiry, "run_ids": call.run_ids, "effective_tool": call.effective_tool(),
-        "keyboard": call.decision.asks_keyboard(),
+        "keyboard": call.decision.asks_keyboard(), "failure_presumed": call.is_failure_presumed,
         "binding": Some(&call.binding).filter(|binding| !binding.is_empty()),
         "start_by": call.start_by.map(|time| time.to_string()),
     })

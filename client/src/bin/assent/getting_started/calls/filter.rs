@@ -120,7 +120,7 @@ fn outcomes() -> PossibleValuesParser {
         ("running", "Started, with no outcome reported yet"),
         ("suspended", "Paused by its tool"),
         ("success", "Succeeded"),
-        ("failure", "Failed without an effect"),
+        ("failure", "Failed; known or presumed to have had no effect"),
         ("not-observed", "Passed on by an executor that does not see the outcome"),
         ("unknown", "May or may not have had its effect"),
     ];

@@ -14,7 +14,7 @@ use serde_json::json;
 use crate::admin::tenant::Role;
 use crate::connection::context::Context;
 use crate::terminal::clock;
-use crate::terminal::output::{CliError, fields, warn};
+use crate::terminal::output::{CliError, counted, fields, warn};
 use redirect::Redirect;
 use store::{Profile, Store};
 
@@ -113,8 +113,8 @@ pub async fn login(context: &Context, args: LoginArgs) -> Result<(), CliError> {
     let redirect = if device { None } else { Some(Redirect::listen(profile.redirect_url.as_deref(), no_open).await?) };
     let provider = Provider::discover(&profile.registration).await?;
     let tokens = tokio::time::timeout(Duration::from_secs(wait), authenticate(provider, redirect)).await;
-    let tokens =
-        tokens.map_err(|_| CliError::Failed(format!("the sign-in was not completed within {wait} seconds")))??;
+    let tokens = tokens
+        .map_err(|_| CliError::Failed(format!("the sign-in was not completed within {}", counted(wait, "second"))))??;
     profile.login = Some(Login::begin(&ledger, tokens, &profile.tenant, role).await?);
     let _lock = store.lock()?;
     store.write(&profile)?;

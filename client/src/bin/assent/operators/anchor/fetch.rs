@@ -19,7 +19,7 @@ use serde_json::json;
 use super::kept::{KeptCopy, place};
 use super::{AT_ONCE, links, span_of};
 use crate::connection::context::Context;
-use crate::terminal::output::{CliError, cannot, counted, warn};
+use crate::terminal::output::{CliError, cannot, counted, counted_as, warn};
 
 /// Bytes of one request.
 const READ_BYTES: usize = 16 << 20;
@@ -74,7 +74,8 @@ pub async fn run(context: &Context, args: FetchArgs) -> Result<(), CliError> {
         None => everything(&super::open(context, args.storage).await?, &ledger, &args.out).await?,
     };
     if covered > WARNINGS_MAX {
-        warn(&format!("{} more objects were overwritten or deleted", covered - WARNINGS_MAX));
+        let more = counted_as(covered - WARNINGS_MAX, "more object was", "more objects were");
+        warn(&format!("{more} overwritten or deleted"));
     }
     if size == 0 {
         let of = origin.map(|origin| format!(" of {origin}")).unwrap_or_default();
@@ -84,7 +85,7 @@ pub async fn run(context: &Context, args: FetchArgs) -> Result<(), CliError> {
         "folder": args.out, "size": size.to_string(), "objects": objects, "bytes": bytes, "covered": covered, "tenant_id": tenant_id,
     });
     if let Some(mut verifier) = verifier {
-        warn(&format!("fetched {} with {bytes} bytes, up to size {size}", counted(objects, "new object")));
+        warn(&format!("fetched {} with {}, up to size {size}", counted(objects, "new object"), counted(bytes, "byte")));
         let error = verifier.args(tenant_id.iter().flat_map(|id| ["--tenant", id])).exec();
         return Err(CliError::Failed(format!("cannot run {VERIFIER}: {error}")));
     }

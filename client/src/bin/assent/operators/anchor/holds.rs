@@ -13,7 +13,7 @@ use serde_json::json;
 
 use super::{AT_ONCE, HoldArgs, open, span_of};
 use crate::connection::context::Context;
-use crate::terminal::output::{CliError, warn};
+use crate::terminal::output::{CliError, counted, warn};
 
 /// The time without progress after which the user is told that the bucket is slow.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
@@ -125,7 +125,7 @@ pub(super) async fn run(context: &Context, args: HoldArgs) -> Result<(), CliErro
     }
     let what = if args.release { "released" } else { "under legal hold; for later spans, set anchor.lock.legal_hold" };
     let value = json!({"objects": objects, "held": !args.release, "recorded": result.is_ok()});
-    context.out().emit(&value, || format!("{objects} objects {what}"))
+    context.out().emit(&value, || format!("{} {what}", counted(objects, "object")))
 }
 
 async fn record_hold(context: &Context, mirrors: &[HoldInfo], last: u64) -> Result<(), CliError> {

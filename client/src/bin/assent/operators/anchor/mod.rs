@@ -12,7 +12,7 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 
 use crate::connection::context::Context;
-use crate::terminal::output::{CliError, fields};
+use crate::terminal::output::{CliError, counted, fields};
 
 /// Requests to storage at once.
 const AT_ONCE: usize = 8;
@@ -70,8 +70,11 @@ async fn status(context: &Context) -> Result<(), CliError> {
         "write_once": s.write_once, "reason": s.reason, "checked": s.checked, "troubles": s.troubles,
     });
     context.out().emit(&value, || {
-        let backlog =
-            if backlog == 0 { "none".to_owned() } else { format!("{backlog} entries, since {}", s.backlog_since) };
+        let backlog = if backlog == 0 {
+            "none".to_owned()
+        } else {
+            format!("{}, since {}", counted(backlog, "entry"), s.backlog_since)
+        };
         let mut shown = vec![
             ("storage", s.storage.clone()),
             ("write-once", write_once(&s)),

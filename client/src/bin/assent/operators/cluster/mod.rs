@@ -17,7 +17,7 @@ use serde_json::json;
 use crate::connection::context::Context;
 use crate::operators::identity::NodeIdentity;
 use crate::operators::keys;
-use crate::terminal::output::{CliError, table};
+use crate::terminal::output::{CliError, counted, table};
 use crate::terminal::response::recorded;
 
 /// Cluster commands.
@@ -171,9 +171,9 @@ async fn bootstrap(context: &Context, args: &BootstrapArgs) -> Result<(), CliErr
         "origin": origin.as_str(), "first_seq": answer.first_seq.to_string(), "entries": answer.entries,
         "replayed": answer.replayed,
     });
-    context
-        .out()
-        .emit(&value, || format!("ledger {origin} created with {} entries by {} nodes", answer.entries, nodes.len()))
+    context.out().emit(&value, || {
+        format!("ledger {origin} created with {} entries by {}", answer.entries, counted(nodes.len(), "node"))
+    })
 }
 
 async fn info(context: &Context, args: &InfoArgs) -> Result<(), CliError> {

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 
 use super::report::{Found, Report};
 use super::{Deployment, PlannedCall};
+use crate::terminal::output::counted;
 
 const PATH: &str = "/v1/dare/tool-request";
 
@@ -90,7 +91,7 @@ fn linked(response: &Value, records: &Records) -> Result<String, Found> {
     find(records, "ToolRequestEnvelope", "/hashes/request_hash", hash)?;
     find(records, "ToolResponseEnvelope", "/policy/decision_id", id)?;
     match at(find(records, "LedgerEvent", "/ledger_event_id", event)?, "/references/tool_request_hash") {
-        found if found == hash => Ok(format!("{} records", records.len())),
+        found if found == hash => Ok(counted(records.len(), "record")),
         found => Err(Found::Broken(format!("the outcome's LedgerEvent refers to request {found}, not {hash}"))),
     }
 }

@@ -5,6 +5,7 @@ use assent_sdk::{Client, ClientError, told, v1};
 
 use super::Deployment;
 use super::report::{Found, Report};
+use crate::terminal::output::counted_as;
 
 const VALUE: &[u8] = br#""conformance""#;
 /// The lifetime of the value. An agent cannot forget a quarantined value, so it must expire.
@@ -121,7 +122,7 @@ impl Deployment<'_> {
         let leaves = self.leaves(part, kind::MEMORY_ACCESS).await?;
         match rulings.iter().find(|ruling| !leaves.iter().any(|(seq, _)| *seq == ruling.seq)) {
             Some(ruling) => Err(Found::Broken(format!("the run's record lacks the access at entry {}", ruling.seq))),
-            None => Ok(format!("{} accesses recorded", rulings.len())),
+            None => Ok(format!("{} recorded", counted_as(rulings.len(), "access", "accesses"))),
         }
     }
 }

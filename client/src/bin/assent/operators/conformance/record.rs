@@ -13,6 +13,7 @@ use tokio::time::{Instant, sleep};
 use super::Deployment;
 use super::report::{Found, Report};
 use crate::files;
+use crate::terminal::output::counted_as;
 
 pub(super) const DECISION: &str = kind::DECISION;
 const BEGUN: &str = kind::REDEMPTION;
@@ -130,7 +131,10 @@ impl Deployment<'_> {
                     (cosigners, size) = (proven.checkpoint.cosigned.valid.len(), proven.checkpoint.verified.size().0);
                 }
             }
-            Ok(format!("under the root of {size} entries, which {cosigners} nodes have signed"))
+            Ok(format!(
+                "under the root of {size} entries, which {} signed",
+                counted_as(cosigners, "node has", "nodes have")
+            ))
         };
         report.add("4.1", "The record is sealed, and each entry can be proven", proven.await);
     }

@@ -12,7 +12,7 @@ use super::root::read_root;
 use crate::connection::context::Context;
 use crate::files;
 use crate::terminal::clock;
-use crate::terminal::output::{CliError, fields};
+use crate::terminal::output::{CliError, counted, counted_as, fields};
 
 /// Newest kernel of the nodes of this release, with which a ledger begins; a node refuses a genesis that names one it does not know.
 pub const KERNEL_VERSION: u32 = 13;
@@ -98,8 +98,8 @@ pub fn print(context: &Context, created: &LedgerCreated) -> Result<(), CliError>
             ("origin", created.origin.to_string()),
             ("root key", created.root_key.to_string()),
             ("kernel", created.kernel_version.to_string()),
-            ("quorum", format!("{} nodes cosign", created.quorum)),
-            ("seals", format!("after {} entries or {} s", created.seal_entries, created.seal_seconds)),
+            ("quorum", counted_as(created.quorum, "node cosigns", "nodes cosign")),
+            ("seals", format!("after {} or {} s", counted(created.seal_entries, "entry"), created.seal_seconds)),
             ("maximum interval", format!("{} s", created.interval_max_seconds)),
         ])
     })

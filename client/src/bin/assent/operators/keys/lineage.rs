@@ -14,7 +14,7 @@ use super::root::{RootKey, read_root};
 use crate::connection::context::Context;
 use crate::files;
 use crate::operators::identity::NodeIdentity;
-use crate::terminal::output::{CliError, fields};
+use crate::terminal::output::{CliError, counted, fields};
 
 /// A lineage to sign.
 #[derive(Debug, Args)]
@@ -114,7 +114,7 @@ pub fn run(context: &Context, args: &LineageArgs) -> Result<(), CliError> {
         fields(&[
             ("origin", lineage.origin.to_string()),
             ("lineage", lineage.number.to_string()),
-            ("resumes at", format!("{} entries, root {}", lineage.size, lineage.root)),
+            ("resumes at", format!("{}, root {}", counted(lineage.size, "entry"), lineage.root)),
             (
                 "lost",
                 lineage.lost.map_or("nothing that was anchored".to_owned(), |lost| {

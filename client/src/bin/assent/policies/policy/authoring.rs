@@ -18,7 +18,7 @@ use crate::connection::context::Context;
 use crate::connection::local_node::LocalNode;
 use crate::files::json_of;
 use crate::policies::bundle::{ActivateArgs, activate_source, offer_and_activate, read};
-use crate::terminal::output::{CliError, warn};
+use crate::terminal::output::{CliError, counted, warn};
 
 /// Exit code of a bundle with errors, of cases that fail, and of lints under `lint`.
 const FOUND: u8 = 1;
@@ -233,7 +233,6 @@ fn check(context: &Context, source: &Path, strict: bool) -> Result<ExitCode, Cli
         out.emit(&value, || warning(&path, lint))?;
     }
     let hint = if errors.is_empty() { String::new() } else { hint(&bytes) };
-    let counted = |count: usize, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
     warn(&format!("{path}: {}, {}{hint}", counted(errors.len(), "error"), counted(lints.len(), "warning")));
     let found = !errors.is_empty() || (strict && !lints.is_empty());
     Ok(if found { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
@@ -253,7 +252,7 @@ async fn test(context: &Context, args: TestArgs) -> Result<ExitCode, CliError> {
             case(context, &one, &outcome)?;
         }
     }
-    warn(&format!("{count} cases, {failed} failed"));
+    warn(&format!("{}, {failed} failed", counted(count, "case")));
     // A directory without cases is a mistake, not a success.
     Ok(if failed > 0 || count == 0 { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
 }

@@ -17,7 +17,7 @@ use crate::files;
 use crate::operators::identity::NodeIdentity;
 use crate::operators::keys;
 use crate::operators::keys::RootKey;
-use crate::terminal::output::{CliError, fields, table};
+use crate::terminal::output::{CliError, counted, fields, table};
 
 /// A request to sign.
 #[derive(Debug, Args)]
@@ -146,8 +146,8 @@ impl Request {
         let GenesisParameters { origin, quorum, seal_entries, seal_seconds, .. } = parameters(&self.manifest);
         let ledger = fields(&[
             ("origin", origin.to_string()),
-            ("quorum", format!("{quorum} of {} nodes", self.nodes.len())),
-            ("seals", format!("after {seal_entries} entries or {seal_seconds} s")),
+            ("quorum", format!("{quorum} of {}", counted(self.nodes.len(), "node"))),
+            ("seals", format!("after {} or {seal_seconds} s", counted(seal_entries, "entry"))),
             ("log key", self.manifest.log_key.to_string()),
         ]);
         let row = |node: &NodeIdentity| vec![node.name.clone(), node.cosigner.to_string(), node.receipt.to_string()];

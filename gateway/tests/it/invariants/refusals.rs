@@ -1,0 +1,84 @@
+//! Invariant: a service that acts and then refuses or redirects takes no call past a sum.
+
+use serde_json::json;
+
+use super::clients::say;
+use super::rig::{Options, Rig};
+
+const POLICY: &str = "contract:
+  - {id: one, tools: [one], require: [{sum: n, per: day, op: '<=', value: 20}]}
+  - {id: two, tools: [two, three], require: [{sum: n, per: day, op: '<=', value: 100}]}
+  - {id: say, tools: [say], require: [{sum: n, per: day, op: '<=', value: 20}]}";
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_a_declared_status_returns_an_amount() {
+    let config = r#"
+tools.one.http = { method = "POST", url = "http://UPSTREAM/say?status={code}", no_effect_statuses = [429, 503] }
+mcp.s = { url = "http://UPSTREAM/mcp", environment = "prod", no_effect_statuses = [429, 503] }"#;
+    let rig = Rig::start(Options { policy: POLICY, config, ..Options::default() }).await;
+    for (code, codes) in [(429, json!([907])), (503, json!([907])), (403, json!([907, 913])), (404, json!([907, 913]))]
+    {
+        let assert_recorded = async || {
+            let recorded = rig.last("dare.tool.response").await;
+            assert_eq!(
+                (&recorded["body"]["status"], &recorded["body"]["codes"]),
+                (&json!("failure"), &codes),
+                "{code}"
+            );
+        };
+        assert_eq!(rig.call("one", json!({"n": 10, "code": code})).await["status"], "failed");
+        assert_recorded().await;
+        rig.post("/mcp/s", say(1, &format!(r#"{{"name":"plain","how":"error-{code}","n":10}}"#))).await;
+        assert_recorded().await;
+    }
+    assert_eq!(rig.call("one", json!({"n": 1, "code": 200})).await["status"], "denied");
+    let (_, text) = rig.post("/mcp/s", say(1, r#"{"name":"plain","n":1}"#)).await;
+    assert!(text.contains("CONTRACT"), "{text}");
+    assert!(rig.open_intents().await.is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn kernel_version_12_records_a_refusal_as_a_failure() {
+    let rig = Rig::start(Options { kernel_version: Some(12), ..Options::default() }).await;
+    assert_eq!(rig.call("http", json!({"status": 404})).await["status"], "failed");
+    assert_eq!(rig.last("dare.tool.response").await["body"]["status"], "failure");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_get_with_effects_follows_no_redirect() {
+    let config = r#"
+tools.two.http.url = "http://UPSTREAM/moved"
+tools.three = { only_reads = true, http.url = "http://UPSTREAM/moved" }
+tools.look.http.url = "http://UPSTREAM/moved"
+tools.four = { only_reads = false, http.url = "http://UPSTREAM/moved" }"#;
+    let tools = "  - {name: look, class: tools, action: do, category: read, schema: {type: object}}\n";
+    let policy = &POLICY.replace("[two, three]", "[two, three, look]");
+    let rig = Rig::start(Options { tools, policy, config, ..Options::default() }).await;
+    let arguments = |code: u16| json!({"n": 1, "status": code, "to": "/say?status=200"});
+    for tool in ["two", "four"] {
+        for (code, status) in [(302, "unknown"), (303, "done"), (307, "failed")] {
+            let result = rig.call(tool, arguments(code)).await;
+            assert_eq!(result["status"], status, "{tool} {code}: {result}");
+            assert_eq!(result.to_string().contains("redirect_origins"), code != 303, "{result}");
+        }
+    }
+    let token = rig.token("two", &arguments(307).to_string(), "run-1").await;
+    let (_, text) =
+        rig.post("/v1/call", json!({"tool": "two", "arguments": arguments(307), "token": token}).to_string()).await;
+    assert!(text.contains("redirect_origins"), "{text}");
+    assert_eq!(rig.upstream_saw("GET /say"), 0);
+    for tool in ["three", "look"] {
+        assert_eq!(rig.call(tool, arguments(302)).await["status"], "done");
+    }
+    assert_eq!(rig.upstream_saw("GET /say"), 2);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_mcp_call_that_its_server_redirects_is_sent_once() {
+    let rig = Rig::start(Options { policy: POLICY, ..Options::default() }).await;
+    let (_, text) = rig.post("/mcp/t", say(1, r#"{"name":"plain","how":"redirect","n":20}"#)).await;
+    assert!(text.contains("which is not followed"), "{text}");
+    assert_eq!(rig.upstream_saw("redirected a call"), 1);
+    let (_, text) = rig.post("/mcp/t", say(1, r#"{"name":"plain","n":1}"#)).await;
+    assert!(text.contains("CONTRACT"), "{text}");
+}
