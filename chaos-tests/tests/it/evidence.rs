@@ -110,7 +110,7 @@ async fn a_tenants_auditor_selects_exactly_and_exports_a_verified_copy() {
 
     let export = "--token-file own.token export copy --payload-keys";
     for _ in 0..2 {
-        assert!(succeeds(export).await.contains("of other tenants are hashes only"));
+        assert!(succeeds(export).await.contains("1 entry of another tenant is a hash only"));
     }
     let path = real.dir().join("copy/entries.jsonl");
     let lines = fs::read_to_string(&path).unwrap();

@@ -161,7 +161,7 @@ class Desk:
             ledger = "../data/client.toml"
             token_file = "{self.issue("gateway", "agent").name}"
             private_networks = ["127.0.0.1:{tool}"]
-            tools.refund.http = {{method = "POST", url = "http://127.0.0.1:{tool}/refund"}}
+            tools.refund.http = {{method = "POST", url = "http://127.0.0.1:{tool}/refund", no_effect_statuses = [422]}}
             mcp.prod = {{url = "http://127.0.0.1:{tool}/mcp", runs = "named"}}
         """)
         log = self.folder / "gateway.log"
