@@ -236,6 +236,8 @@ class Handler(BaseHTTPRequestHandler):
             self.head(200, {"content-type": "text/event-stream"})
         if how in ("hang", "hang-stream"):
             return self.hang()
+        if "redirects" in self.path and message.get("method") != "tools/call" and "again" not in self.path:
+            return self.head(307, {"location": f"{self.path}&again"}, b"")
         if how == "redirect":
             log("redirected a call")
             return self.head(307, {"location": f"/mcp?again={uuid.uuid4().hex}"}, b"")

@@ -86,13 +86,6 @@ fn sensitive(name: &HeaderName, value: &str) -> Result<HeaderValue, String> {
     Ok(value)
 }
 
-/// Whether a 401 refuses the token (RFC 6750), so that nothing ran. Any other may be one that the service got midway from another.
-fn is_invalid_token(response: &Response) -> bool {
-    let challenges = response.headers().get_all(header::WWW_AUTHENTICATE).iter();
-    let mut words = challenges.filter_map(|value| value.to_str().ok()).flat_map(|value| value.split([',', ' ']));
-    words.any(|word| ["error=invalid_token", "error=\"invalid_token\""].contains(&word))
-}
-
 impl Service {
     /// Validates the settings and opens their secrets.
     pub fn new(setup: &Setup<'_>, settings: &ServiceSettings<'_>) -> Result<Service, GatewayError> {
@@ -283,9 +276,8 @@ impl Service {
             }
             if let Some((token, cache)) = sent_token {
                 cache.discard(&token);
-                if std::mem::take(&mut may_repeat)
-                    && (only_reads || self.has_no_effect(response.status()) || is_invalid_token(&response))
-                {
+                // Even with `invalid_token`, the service may have acted and passed on the 401 of another.
+                if std::mem::take(&mut may_repeat) && (only_reads || self.has_no_effect(response.status())) {
                     continue;
                 }
             }

@@ -31,6 +31,8 @@ struct ProviderState {
     /// Replaces the token endpoint's response.
     response: Option<(u16, String)>,
     lifetime: Option<u32>,
+    /// What the configuration declares about the tool and the server.
+    no_effect_statuses: Vec<u16>,
 }
 
 impl ProviderState {
@@ -65,7 +67,9 @@ impl ProviderState {
             (false, _) => (StatusCode::UNAUTHORIZED, [("www-authenticate", r#"Basic, Bearer error="invalid_token""#)])
                 .into_response(),
             // These fail after the call has run.
-            (true, "/401") => (StatusCode::UNAUTHORIZED, [("www-authenticate", "Bearer")]).into_response(),
+            (true, "/401") => {
+                (StatusCode::UNAUTHORIZED, [("www-authenticate", r#"Bearer error="invalid_token""#)]).into_response()
+            }
             (true, "/jwt") => {
                 format!("got eyJ.{}.c2ln", BASE64.encode(r#"{"aud":["https://tool.example/?a&b"]}"#)).into_response()
             }
@@ -117,9 +121,10 @@ impl Provider {
     fn configure(&self, it: &mut Deployment, table: &str, more: &str) {
         let dir = it.directory.path();
         secret(&dir.join("client.secret"), "client:secret");
-        let url = &self.url;
+        let (url, oauth) =
+            (&self.url, format!("oauth = 'idp', no_effect_statuses = {:?}", self.state().no_effect_statuses));
         let tools = format!(
-            "tools.web.http = {{method = 'POST', url = '{url}/{{path}}', oauth = 'idp'}}\nmcp.prod = {{url = '{url}/mcp', oauth = 'idp'}}"
+            "tools.web.http = {{method = 'POST', url = '{url}/{{path}}', {oauth}}}\nmcp.prod = {{url = '{url}/mcp', {oauth}}}"
         );
         let head = "workload_identity = true\ntls = {cert = 'tls.crt', key = 'tls.key'}";
         it.gateway = Gateway::configured(dir, &format!("{head}\n{}{tools}\n{more}", self.table(table)));
@@ -146,8 +151,31 @@ async fn call(it: &Deployment, token: &str, (path, body): (&str, Value)) -> Stri
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_undeclared_401_renews_the_token_and_repeats_only_what_reads() {
+    let (mut it, provider) = (Deployment::start().await, Provider::start().await);
+    provider.configure(&mut it, "", "");
+    let caller = it.token("pod", "good-1");
+    assert!(call(&it, &caller, tool("401")).await.starts_with(r#"{"status":"failed""#));
+    assert_eq!(provider.calls(), ["gateway+1"]);
+    let [_, mcp_call] = routes();
+    assert!(call(&it, &caller, mcp_call.clone()).await.contains("got [secret]"));
+    assert_eq!(provider.calls(), ["gateway+2"]);
+
+    provider.state().valid.clear();
+    assert!(call(&it, &caller, mcp_call).await.contains("rejected the gateway's credentials"));
+    assert_eq!(provider.calls(), ["!gateway+2"]);
+
+    call(&it, &caller, tool("ok")).await;
+    provider.state().valid.clear();
+    let ping = json!({"jsonrpc": "2.0", "id": 1, "method": "ping"});
+    assert!(call(&it, &caller, ("/mcp/prod", ping)).await.contains("result"));
+    assert_eq!(provider.calls(), ["gateway+3", "!gateway+3", "gateway+4"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_token_is_shared_and_renewed_and_no_call_runs_twice() {
     let (mut it, provider) = (Deployment::start().await, Provider::start().await);
+    provider.state().no_effect_statuses = vec![401];
     provider.configure(&mut it, ", scopes = ['a', 'b'], resource = 'https://tool.example/?a&b'", "");
     let caller = it.token("pod", "good-1");
     for number in 1..=2 {
@@ -163,9 +191,8 @@ async fn a_token_is_shared_and_renewed_and_no_call_runs_twice() {
 
     for (path, status, calls) in [
         ("never", "failed", ["!gateway+2", "!gateway+3"].as_slice()),
-        ("401", "failed", &["gateway+4"]),
-        ("500", "unknown", &["gateway+5"]),
-        ("ok", "done", &["gateway+5"]),
+        ("500", "unknown", &["gateway+4"]),
+        ("ok", "done", &["gateway+4"]),
     ] {
         let text = call(&it, &caller, tool(path)).await;
         assert!(text.starts_with(&format!(r#"{{"status":"{status}""#)), "{path}: {text}");
@@ -184,7 +211,7 @@ async fn a_token_is_shared_and_renewed_and_no_call_runs_twice() {
         call(&it, &caller, tool("ok")).await;
         assert_eq!(provider.state().requests.last().unwrap()["client_secret"], rotated);
     }
-    assert_eq!(provider.calls(), ["gateway+6", "gateway+7"]);
+    assert_eq!(provider.calls(), ["gateway+5", "gateway+6"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

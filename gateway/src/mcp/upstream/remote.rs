@@ -1,10 +1,14 @@
 //! HTTP requests to an MCP server.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use assent_mcp::{Kind, Message};
+use assent_sdk::Client;
 use bytes::Bytes;
 use hyper::header::{self, HeaderMap, HeaderValue};
-use reqwest::{Method, StatusCode};
+use reqwest::{Method, Response, StatusCode};
+use serde_json::json;
 use tokio::time::timeout;
 use url::Url;
 
@@ -13,7 +17,7 @@ use crate::config::Config;
 use crate::config::mcp::McpSettings;
 use crate::error::{Failure, GatewayError};
 use crate::large::LargeQueue;
-use crate::mcp::headers::{SESSION, VERSION};
+use crate::mcp::headers::{SESSION, VERSION, for_method};
 use crate::mcp::reply::{LEGACY_SERVER, Reply};
 use crate::oauth::requester::Requester;
 use crate::secrets::Secrets;
@@ -31,6 +35,10 @@ pub struct Remote {
     service: Service,
     secrets: Secrets,
     large_replies: LargeQueue,
+    /// Whether this replica has sent the server a message.
+    is_contacted: AtomicBool,
+    /// Whether the server has redirected one.
+    has_redirected: AtomicBool,
 }
 
 impl Remote {
@@ -52,7 +60,14 @@ impl Remote {
                 "url: an MCP server's URL has placeholders only for secrets, {secret:NAME}".to_owned(),
             ));
         }
-        Ok(Remote { name: name.to_owned(), service, secrets: setup.secrets.clone(), large_replies: LargeQueue::new() })
+        Ok(Remote {
+            name: name.to_owned(),
+            service,
+            secrets: setup.secrets.clone(),
+            large_replies: LargeQueue::new(),
+            is_contacted: AtomicBool::new(false),
+            has_redirected: AtomicBool::new(false),
+        })
     }
 
     /// Checks the address, without sending a request.
@@ -114,8 +129,8 @@ impl Remote {
         self.service.url(&Arguments::default(), false)
     }
 
-    /// Sends a request, and returns the reply with its URL. A redirect within the origin is followed if the endpoint has moved, as when a final
-    /// slash is missing.
+    /// Sends a request, and returns the reply with its URL. A redirect within the origin, as for a missing final slash, is followed. A call is sent
+    /// only once, because a server may act and then redirect; unless the server is known not to redirect, a `tools/list` finds its URL first.
     pub async fn request(
         &self,
         method: Method,
@@ -129,6 +144,43 @@ impl Remote {
         if body.is_some() {
             headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
         }
+        let may_repeat = body.as_deref().is_none_or(may_repeat);
+        if !may_repeat && (!self.is_contacted.load(Ordering::Acquire) || self.has_redirected.load(Ordering::Acquire)) {
+            url = Box::pin(self.locate(url, &headers, caller)).await?;
+        }
+        let is_message = body.is_some();
+        let followed = self.follow((method, may_repeat), url, headers, body, caller).await;
+        self.is_contacted.fetch_or(is_message, Ordering::Release);
+        let (response, url) = followed?;
+        let mut reply = Reply::new(response, self.secrets.clone(), self.large_replies.ticket())?;
+        reply.has_no_effect = self.service.has_no_effect(reply.status);
+        Ok((reply, url))
+    }
+
+    /// The URL at which a `tools/list` arrives. It is not cached, because it may depend on the caller or the session.
+    async fn locate(&self, url: Url, headers: &HeaderMap, caller: &Requester) -> Result<Url, String> {
+        let id = Client::request_id().map_err(|error| error.to_string())?;
+        let list = json!({"jsonrpc": "2.0", "id": format!("assent-{id}"), "method": "tools/list"}).to_string();
+        let headers = for_method(headers, "tools/list");
+        let sent = self.follow((Method::POST, true), url, headers, Some(list.into()), caller).await;
+        let (response, url) = sent.map_err(|failure| failure.message)?;
+        match response.status() {
+            // A proxy sends these before the server can redirect.
+            status if matches!(status.as_u16(), 429 | 502..=504) => {
+                Err(format!("{} is unavailable ({status})", self.name))
+            }
+            _ => Ok(url),
+        }
+    }
+
+    async fn follow(
+        &self,
+        (method, may_repeat): (Method, bool),
+        mut url: Url,
+        headers: HeaderMap,
+        body: Option<Bytes>,
+        caller: &Requester,
+    ) -> Result<(Response, Url), Failure> {
         let mut requested = Vec::new();
         for _ in 0..=REDIRECTS_MAX {
             url.set_fragment(None);
@@ -136,44 +188,40 @@ impl Remote {
                 return Err(Failure::presumed(format!("{} redirects in a loop", self.name)));
             }
             requested.push(url.clone());
-            let response = self
-                .service
-                .send((method.clone(), method.is_safe()), &url, headers.clone(), body.clone(), caller)
-                .await?;
+            let response =
+                self.service.send((method.clone(), may_repeat), &url, headers.clone(), body.clone(), caller).await?;
             let status = response.status();
-            match redirect_target(&url, &response) {
-                Some(next)
-                    if next.origin() == url.origin()
-                        && matches!(status.as_u16(), 307 | 308)
-                        && (body.is_none()
-                            || self.service.has_no_effect(status)
-                            || Box::pin(self.has_moved((&url, &next), &headers, caller)).await) =>
-                {
-                    url = next;
-                }
-                next if status.is_redirection() => {
-                    let target =
-                        next.map(|next| format!(" to {}://{}", next.scheme(), authority(&next))).unwrap_or_default();
-                    let message =
-                        format!("{} redirects ({status}){target}, which is not followed; correct its url", self.name);
-                    // Servers send these two after they have processed a request.
-                    let looks_refused = !matches!(status.as_u16(), 302 | 303);
-                    return Err(self.service.failure(status, looks_refused, self.secrets.scrub(&message)));
-                }
-                _ => {
-                    let mut reply = Reply::new(response, self.secrets.clone(), self.large_replies.ticket())?;
-                    reply.has_no_effect = self.service.has_no_effect(status);
-                    return Ok((reply, url));
-                }
+            if !status.is_redirection() {
+                return Ok((response, url));
             }
+            let next = redirect_target(&url, &response);
+            let is_move = |next: &Url| next.origin() == url.origin() && matches!(status.as_u16(), 307 | 308);
+            let advice = match next.clone().filter(is_move) {
+                Some(next) => {
+                    self.has_redirected.fetch_or(body.is_some(), Ordering::Release);
+                    if may_repeat || self.service.has_no_effect(status) {
+                        url = next;
+                        continue;
+                    }
+                    "a call is sent only once, unless no_effect_statuses lists the status"
+                }
+                None => "correct its url",
+            };
+            let target = next.map(|next| format!(" to {}://{}", next.scheme(), authority(&next))).unwrap_or_default();
+            let message = format!("{} redirects ({status}){target}, which is not followed; {advice}", self.name);
+            // Servers send these two after they have processed a request.
+            let looks_refused = !matches!(status.as_u16(), 302 | 303);
+            return Err(self.service.failure(status, looks_refused, self.secrets.scrub(&message)));
         }
         Err(Failure::presumed(format!("{} redirects more than {REDIRECTS_MAX} times", self.name)))
     }
+}
 
-    /// Whether an empty message gets the same redirect. If not, the server has read the request and may have acted on it.
-    async fn has_moved(&self, (from, to): (&Url, &Url), headers: &HeaderMap, caller: &Requester) -> bool {
-        let probe =
-            self.service.send((Method::POST, true), from, headers.clone(), Some(Bytes::from_static(b"{}")), caller);
-        probe.await.is_ok_and(|response| redirect_target(from, &response).as_ref() == Some(to))
+/// Whether a message may reach the server twice. One that the policy decides is permitted, and charged, once.
+fn may_repeat(message: &[u8]) -> bool {
+    match str::from_utf8(message).ok().and_then(|text| Message::read(text).ok()).map(|message| message.kind) {
+        Some(Kind::Request { method, .. } | Kind::Notification { method, .. }) => assent_mcp::passes(&method),
+        Some(Kind::Answer { .. }) => true,
+        None => false,
     }
 }

@@ -75,10 +75,39 @@ tools.four = { only_reads = false, http.url = "http://UPSTREAM/moved" }"#;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_mcp_call_that_its_server_redirects_is_sent_once() {
-    let rig = Rig::start(Options { policy: POLICY, ..Options::default() }).await;
-    let (_, text) = rig.post("/mcp/t", say(1, r#"{"name":"plain","how":"redirect","n":20}"#)).await;
-    assert!(text.contains("which is not followed"), "{text}");
-    assert_eq!(rig.upstream_saw("redirected a call"), 1);
-    let (_, text) = rig.post("/mcp/t", say(1, r#"{"name":"plain","n":1}"#)).await;
-    assert!(text.contains("CONTRACT"), "{text}");
+    // The second server also redirects messages that are not calls, and the third has moved.
+    for url in ["mcp", "mcp?redirects", "moved"] {
+        let config = &format!("mcp.s = {{ url = 'http://UPSTREAM/{url}', environment = 'prod' }}");
+        let rig = Rig::start(Options { policy: POLICY, config, ..Options::default() }).await;
+        for sent in 1..=2 {
+            let (_, text) = rig.post("/mcp/s", say(1, r#"{"name":"plain","how":"redirect","n":9}"#)).await;
+            assert!(text.contains("a call is sent only once"), "{url}: {text}");
+            assert_eq!(rig.upstream_saw("redirected a call"), sent, "{url}");
+        }
+        for (amount, expected) in [(3, "CONTRACT"), (2, "hello")] {
+            let (_, text) = rig.post("/mcp/s", say(1, &format!(r#"{{"name":"plain","n":{amount}}}"#))).await;
+            assert!(text.contains(expected), "{url}: {text}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_mcp_call_that_a_redirect_loop_keeps_from_its_server_returns_its_amount() {
+    let config = "mcp.s = { url = 'http://UPSTREAM/moved?to=%23loop', environment = 'prod' }";
+    let rig = Rig::start(Options { policy: POLICY, config, ..Options::default() }).await;
+    for _ in 0..2 {
+        let (_, text) = rig.post("/mcp/s", say(1, r#"{"name":"plain","n":20}"#)).await;
+        assert!(text.contains("redirects in a loop"), "{text}");
+    }
+    assert_eq!(rig.upstream_saw("tools/call"), 0);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replicas_first_message_reaches_a_server_that_has_moved() {
+    let tools = "  - {name: mcp/custom, class: tools, action: do, schema: {type: object}}\n";
+    let config = "mcp.s = { url = 'http://UPSTREAM/moved', environment = 'prod' }";
+    let rig = Rig::start(Options { tools, config, ..Options::default() }).await;
+    let (_, text) = rig.post("/mcp/s", r#"{"id":1,"method":"custom"}"#.to_owned()).await;
+    assert!(!text.contains("redirects"), "{text}");
+    assert_eq!(rig.upstream_saw(r#""method":"custom""#), 1, "{text}");
 }
