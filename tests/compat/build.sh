@@ -8,6 +8,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 commit=$(git rev-parse --verify "${1:-$(<tests/compat/release)}^{commit}")
 checkout=$(realpath -m "${CARGO_TARGET_DIR:-target}/older/$commit")
 [[ -d $checkout ]] || git clone --quiet --no-checkout . "$checkout"
+scripts/copy-rocksdb.sh "$checkout"
 cd "$checkout"
 git checkout --quiet "$commit"
 env -u CARGO_TARGET_DIR -u ROCKSDB_LIB_DIR -u ASSENT_ROCKSDB_DIR cargo build --workspace --bins --features assent-verifier/replay >&2

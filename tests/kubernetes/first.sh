@@ -10,6 +10,7 @@ folder=$(cd "$1" && pwd)
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 [[ ! -e $folder/first.tar ]] || exit 0
 [[ -e $folder/.git ]] || git clone --quiet . "$folder"
+scripts/copy-rocksdb.sh "$folder"
 cd "$folder"
 git checkout --quiet "$COMMIT"
 unset CARGO_TARGET_DIR ROCKSDB_LIB_DIR ASSENT_ROCKSDB_DIR
