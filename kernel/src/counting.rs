@@ -83,14 +83,15 @@ pub fn add<'a>(counts: &mut RunCountsRecord, additions: impl IntoIterator<Item =
     room
 }
 
-/// Takes an amount or a call back. A sum that the run has dropped stays dropped.
-pub(crate) fn subtract(counts: &mut RunCountsRecord, text: &str, addend: &Addend) {
-    let Some(of) = SumOfRun::of_text(text) else { return };
+/// Takes an amount or a call back. A sum that the run has dropped stays dropped. Returns `false` if the amount stays.
+pub(crate) fn subtract(counts: &mut RunCountsRecord, text: &str, addend: &Addend) -> bool {
+    let Some(of) = SumOfRun::of_text(text) else { return true };
     match (counts.get_mut(of.environment, kind_of(addend), of.key), addend) {
         (Some(Counted::Calls(calls)), Addend::Count) => *calls = calls.saturating_sub(1),
-        (Some(Counted::Sum(sum)), Addend::Sum(number)) => add_number(sum, &number.negated()),
+        (Some(Counted::Sum(sum)), Addend::Sum(number)) => return add_number(sum, &number.negated()),
         _ => {}
     }
+    true
 }
 
 fn add_one(counts: &mut RunCountsRecord, of: &SumOfRun<'_>, addend: &Addend) -> bool {
@@ -105,7 +106,7 @@ fn add_one(counts: &mut RunCountsRecord, of: &SumOfRun<'_>, addend: &Addend) -> 
     let room = counts.has_room(size_of::<ValueDigest>());
     match (counts.get_mut(of.environment, kind_of(addend), of.key), addend) {
         (Some(Counted::Calls(calls)), Addend::Count) => *calls = calls.saturating_add(1),
-        (Some(Counted::Sum(sum)), Addend::Sum(number)) => add_number(sum, number),
+        (Some(Counted::Sum(sum)), Addend::Sum(number)) => _ = add_number(sum, number),
         (Some(Counted::Distinct(values)), Addend::Distinct(value)) => {
             let digest = value_digest(value);
             if let Err(at) = values.binary_search(&digest) {
@@ -128,9 +129,8 @@ const fn kind_of(addend: &Addend) -> CountedKind {
     }
 }
 
-/// A sum that cannot be held exactly was denied when it was decided.
-fn add_number(sum: &mut Box<str>, number: &Number) {
-    if let Some(added) = Number::parse(sum).unwrap_or_default().checked_add(number) {
-        *sum = added.normal_text().into();
-    }
+/// Adds to a stored sum, unless the result has too many digits. A decision rules that out for what it adds, but not for a later refund.
+pub(crate) fn add_number(sum: &mut (impl AsRef<str> + From<String>), number: &Number) -> bool {
+    let added = Number::parse(sum.as_ref()).unwrap_or_default().checked_add(number);
+    added.map(|added| *sum = added.normal_text().into()).is_some()
 }

@@ -99,7 +99,7 @@ impl Across {
         if let (Addend::Sum(amount), Some(key)) =
             (&add, self.pending_key().filter(|_| facts.ignores_negative_amounts()))
         {
-            let pending = facts.accumulated(&key, self.per, None).sum;
+            let pending = facts.pending(&key, self.per);
             let Some(certain) = after.checked_add(&pending.negated()) else { return (false, Vec::new()) };
             after = certain;
             if self.makes_room(amount) {
@@ -114,9 +114,10 @@ impl Across {
     }
 
     /// The key of the pending amounts that this bound must not count. It is as long as the sum's own, which has `/` in place of the sign.
+    /// A cap that ignores negative amounts has it too, because an earlier bundle may have subtracted them.
     fn pending_key(&self) -> Option<Arc<str>> {
         let sign = match self.test.order {
-            _ if self.quantity != Quantity::Sum || !self.subtracts => return None,
+            _ if self.quantity != Quantity::Sum => return None,
             Order::Less | Order::LessOrEqual => '-',
             Order::Greater | Order::GreaterOrEqual => '+',
             Order::Equal | Order::NotEqual => return None,

@@ -81,6 +81,12 @@ pub trait Facts {
     /// when distinct values are counted; it decides [`Accumulated::seen`].
     fn accumulated(&self, key: &str, per: Per, value: Option<&Hash>) -> Accumulated;
 
+    /// The pending amounts under a key of [`super::Accumulate`]: those that make room in a sum, of calls that have not succeeded. The default
+    /// suits an implementation that does not follow outcomes.
+    fn pending(&self, _key: &str, _per: Per) -> Number {
+        Number::default()
+    }
+
     /// The arguments as the caller wrote them, when those of the [`super::Call`] are in the normal form in which they are compared. What
     /// replaces the call keeps them where nothing changes them.
     fn written(&self) -> Option<&Object> {

@@ -27,7 +27,7 @@ use super::work::Work;
 use super::{counted, source};
 use crate::limits::BASELINE_COUNTED_BYTES_MAX;
 use crate::reason::ReasonCode;
-use crate::value::Object;
+use crate::value::{Number, Object};
 use crate::verdict::Verdict;
 
 /// The runtime layer of an environment: rules that are asked before those of the bundle. Immutable.
@@ -180,6 +180,10 @@ impl<F: Facts> Facts for BaselineFacts<'_, F> {
 
     fn accumulated(&self, key: &str, per: Per, value: Option<&Hash>) -> Accumulated {
         self.0.accumulated(&baseline_key(key), per, value)
+    }
+
+    fn pending(&self, key: &str, per: Per) -> Number {
+        self.0.pending(&baseline_key(key), per)
     }
 
     fn written(&self) -> Option<&Object> {

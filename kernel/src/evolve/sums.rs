@@ -10,7 +10,6 @@ use crate::command::Completion;
 use crate::event::ACCUMULATE_ROLE;
 use crate::state::keys::{AccumulatorRecord, OutstandingRecord};
 use crate::state::{Record, StateKey, StateWrite};
-use crate::value::Number;
 use crate::{counting, expiry};
 
 /// Adds the additions in a decision's payload.
@@ -39,21 +38,35 @@ pub(super) fn refund(state: &mut impl StateWrite, call: &OutstandingRecord, outc
         (Addend::Sum(_), Some(Completion::Failure)) | (Addend::Sum(_) | Addend::Count, None) => true,
         _ => false,
     };
-    for (text, daily, addend) in accumulator::decode(payload).unwrap_or_default().into_iter().filter(is_returned) {
-        if !daily {
-            counts::change(state, &call.tenant, Some(&call.run_id), |counts| {
-                counting::subtract(counts, &text, &addend)
-            });
-            continue;
-        }
-        let key = StateKey::Accumulator(call.tenant.clone(), text);
-        let Some(Record::Accumulator(mut record)) = state.get(&key).as_deref().cloned() else { continue };
-        match addend {
-            Addend::Sum(number) => add_number(&mut record, &number.negated()),
-            _ => record.count = record.count.saturating_sub(1),
-        }
-        state.put(key, Record::Accumulator(record));
+    let returned = accumulator::decode(payload).unwrap_or_default().into_iter().filter(is_returned);
+    let (pending, others): (Vec<_>, Vec<_>) = returned.partition(|(text, ..)| is_pending(text));
+    let mut is_complete = true;
+    for addition in others {
+        is_complete &= take_back(state, call, addition);
     }
+    // An amount that a sum could not give back stays pending, so that it never makes room.
+    for addition in pending.into_iter().filter(|_| is_complete) {
+        take_back(state, call, addition);
+    }
+}
+
+/// Returns `false` if the amount stays, because the sum without it would have too many digits.
+fn take_back(state: &mut impl StateWrite, call: &OutstandingRecord, (text, daily, addend): Addition) -> bool {
+    let mut is_taken = true;
+    if !daily {
+        counts::change(state, &call.tenant, Some(&call.run_id), |counts| {
+            is_taken = counting::subtract(counts, &text, &addend);
+        });
+        return is_taken;
+    }
+    let key = StateKey::Accumulator(call.tenant.clone(), text);
+    let Some(Record::Accumulator(mut record)) = state.get(&key).as_deref().cloned() else { return true };
+    match addend {
+        Addend::Sum(number) => is_taken = counting::add_number(&mut record.sum, &number.negated()),
+        _ => record.count = record.count.saturating_sub(1),
+    }
+    state.put(key, Record::Accumulator(record));
+    is_taken
 }
 
 /// Adds to what the calls of a day add up to.
@@ -70,7 +83,7 @@ fn add(state: &mut impl StateWrite, at: &EntryFacts, tenant: &TenantId, (text, _
     };
     match addend {
         Addend::Count => record.count = record.count.saturating_add(1),
-        Addend::Sum(number) => add_number(&mut record, &number),
+        Addend::Sum(number) => _ = counting::add_number(&mut record.sum, &number),
         Addend::Distinct(hash) => {
             if u64::try_from(record.distinct.len()).is_ok_and(|known| known < DISTINCT_MAX) {
                 record.distinct.insert(hash);
@@ -78,12 +91,4 @@ fn add(state: &mut impl StateWrite, at: &EntryFacts, tenant: &TenantId, (text, _
         }
     }
     state.put(key, Record::Accumulator(record));
-}
-
-/// A sum that cannot be held exactly was denied when it was decided.
-fn add_number(record: &mut AccumulatorRecord, number: &Number) {
-    let sum = Number::parse(&record.sum).unwrap_or_default();
-    if let Some(sum) = sum.checked_add(number) {
-        record.sum = sum.normal_text();
-    }
 }

@@ -10,14 +10,18 @@ use assent_kernel::verdict::Verdict::{Allow, Deny};
 use crate::call_lifecycle::{for_user, pay, replays, world_at};
 use crate::facts::{PENDING, cancel, desk, look_up, refund};
 use crate::support::World;
-use crate::support::calls::activate_baseline;
+use crate::support::calls::{activate_baseline, activate_source, in_run};
 use crate::support::desk::*;
 use crate::support::spending::{complete, me};
 
 const TOOLS: &str = "tools: [{name: pay, class: any, action: do, schema: {type: object}}]";
 
+fn policy(limit: &str) -> String {
+    format!("form: short\ntools: [pay]\n{limit}\nrules: [{{decision: allow}}]")
+}
+
 fn under(limit: &str) -> World {
-    world_at(13, &format!("form: short\ntools: [pay]\n{limit}\nrules: [{{decision: allow}}]"))
+    world_at(13, &policy(limit))
 }
 
 fn contract(bounds: &[impl Display]) -> String {
@@ -81,6 +85,39 @@ fn only_a_success_makes_room_in_a_net_sum() {
             }
             replays(&world);
         }
+    }
+}
+
+#[test]
+fn a_credit_stays_pending_under_a_policy_that_ignores_credits() {
+    for per in ["day", "run"] {
+        let cap = format!("per: {per}, op: '<=', value: 100");
+        let mut world = under(&contract(&[format!("{cap}, negative: subtract")]));
+        let credit = start(&mut world, pay(-50));
+        activate_source(&mut world, &policy(&contract(&[cap])));
+        assert_eq!([101, 100].map(|amount| verdict(&mut world, pay(amount))), [Deny, Allow], "{per}");
+        credit.finish(&mut world, Success, "{}");
+        assert_eq!([51, 50].map(|amount| verdict(&mut world, pay(amount))), [Deny, Allow], "{per}");
+        replays(&world);
+    }
+}
+
+#[test]
+fn a_failed_credit_makes_no_room_even_if_its_refund_has_too_many_digits() {
+    let exactly = |amount: &str| in_run("pay", &format!(r#"{{"amount":{amount}}}"#), "run-1");
+    let (nearly_one, rest) = (format!("0.{}", "9".repeat(37)), format!("0.{}1", "0".repeat(36)));
+    for per in ["day", "run"] {
+        let mut world = under(&contract(&[format!("per: {per}, op: '<=', value: 100, negative: subtract")]));
+        let debit = start(&mut world, exactly(&nearly_one));
+        for amount in [&rest, "99"] {
+            start(&mut world, exactly(amount)).finish(&mut world, Success, "{}");
+        }
+        let credit = start(&mut world, pay(-100));
+        debit.finish(&mut world, Failure, "{}");
+        credit.finish(&mut world, Failure, "{}");
+        verdict(&mut world, exactly(&nearly_one));
+        assert_eq!(verdict(&mut world, pay(2)), Deny, "{per}");
+        replays(&world);
     }
 }
 

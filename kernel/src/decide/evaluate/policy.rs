@@ -25,7 +25,7 @@ use crate::reason::ReasonCode;
 use crate::rules::{Rules, Version, version_in_force};
 use crate::state::StateRead;
 use crate::state::keys::{RunMode, RunRecord};
-use crate::value::Object;
+use crate::value::{Number, Object};
 use crate::verdict::Verdict;
 
 /// The state and context that policy evaluation can read for one call.
@@ -81,6 +81,10 @@ impl<S: StateRead> Facts for EvaluationContext<'_, S> {
 
     fn accumulated(&self, key: &str, per: Per, value: Option<&Hash>) -> Accumulated {
         if self.asked.is_charged() { Accumulated::default() } else { self.scope.read(self.state, key, per, value) }
+    }
+
+    fn pending(&self, key: &str, per: Per) -> Number {
+        self.accumulated(key, per, None).sum
     }
 
     fn ignores_negative_amounts(&self) -> bool {
