@@ -194,7 +194,9 @@ class Handler(BaseHTTPRequestHandler):
         log(
             f"{self.command} {self.path} key={self.headers['authorization']} type={self.headers['content-type']} {body[:200]!r}"
         )
-        if url.path == "/moved":
+        if "busy" in query and b"tools/list" in body:
+            self.head(503, {}, b"")
+        elif url.path == "/moved":
             self.head(int(query.get("status", 307)), {"location": query.get("to", "/mcp")}, b"")
         elif url.path == "/mcp" and self.command == "POST":
             self.mcp(folded(json.loads(body)))

@@ -175,7 +175,7 @@ impl Http {
         }
         let (first, caller) = (url.clone(), invocation.requester());
         for _ in 0..=REDIRECTS_MAX {
-            let response = match url.origin() == first.origin() || is_upgrade(&first, &url) {
+            let response = match is_same_service(&first, &url) {
                 true => {
                     self.service
                         .send((self.method.clone(), only_reads), &url, headers.clone(), body.clone(), &caller)
@@ -195,10 +195,17 @@ impl Http {
             // A fragment is not sent, so it does not make another request.
             url.set_fragment(None);
             next.set_fragment(None);
-            redirects.push(Redirect { from: url, status: response.status() });
+            let status = response.status();
+            redirects.push(Redirect { from: url, status });
             // Repeating a request would repeat its effect.
             if redirects.iter().any(|redirect| redirect.from == next) {
                 return Err("the service redirected the request in a loop".to_owned().into());
+            }
+            let is_again = is_refusal(status) || redirects.iter().any(|redirect| redirect.from.path() == next.path());
+            if is_again && is_same_service(&first, &next) && !only_reads && !self.service.has_no_effect(status) {
+                return Err("the service asked for the request again, but a call with effects is sent only once"
+                    .to_owned()
+                    .into());
             }
             url = next;
         }
@@ -208,7 +215,7 @@ impl Http {
     /// The policy decided about the first origin, so a redirect leaves it only for one that the configuration names.
     fn follows(&self, first: &Url, next: &Url, only_reads: bool) -> bool {
         let is_named = self.redirect_origins.contains(next) && self.secrets.scrub_text(next.as_str()) == next.as_str();
-        is_named || (only_reads && (next.origin() == first.origin() || is_upgrade(first, next)))
+        is_named || (only_reads && is_same_service(first, next))
     }
 
     async fn output(&self, response: Response, only_reads: bool, output_bytes: usize) -> RunResult {
@@ -257,6 +264,10 @@ impl Http {
 /// A refusal or a request to resend elsewhere usually had no effect, unlike a conflict, a timeout or a server's fault.
 fn is_refusal(status: StatusCode) -> bool {
     matches!(status.as_u16(), 307 | 308) || (status.is_client_error() && !matches!(status.as_u16(), 408 | 409))
+}
+
+fn is_same_service(first: &Url, next: &Url) -> bool {
+    next.origin() == first.origin() || is_upgrade(first, next)
 }
 
 /// Whether a redirect only moves from HTTP to HTTPS, on the default ports of the same host.

@@ -35,7 +35,7 @@ pub struct Remote {
     service: Service,
     secrets: Secrets,
     large_replies: LargeQueue,
-    /// Whether this replica has sent the server a message.
+    /// Whether a message of this replica has reached the server.
     is_contacted: AtomicBool,
     /// Whether the server has redirected one.
     has_redirected: AtomicBool,
@@ -150,7 +150,9 @@ impl Remote {
         }
         let is_message = body.is_some();
         let followed = self.follow((method, may_repeat), url, headers, body, caller).await;
-        self.is_contacted.fetch_or(is_message, Ordering::Release);
+        let has_arrived =
+            followed.as_ref().map_or_else(|failure| failure.may_have_run, |(it, _)| !is_unavailable(it.status()));
+        self.is_contacted.fetch_or(is_message && has_arrived, Ordering::Release);
         let (response, url) = followed?;
         let mut reply = Reply::new(response, self.secrets.clone(), self.large_replies.ticket())?;
         reply.has_no_effect = self.service.has_no_effect(reply.status);
@@ -164,13 +166,8 @@ impl Remote {
         let headers = for_method(headers, "tools/list");
         let sent = self.follow((Method::POST, true), url, headers, Some(list.into()), caller).await;
         let (response, url) = sent.map_err(|failure| failure.message)?;
-        match response.status() {
-            // A proxy sends these before the server can redirect.
-            status if matches!(status.as_u16(), 429 | 502..=504) => {
-                Err(format!("{} is unavailable ({status})", self.name))
-            }
-            _ => Ok(url),
-        }
+        let status = response.status();
+        if is_unavailable(status) { Err(format!("{} is unavailable ({status})", self.name)) } else { Ok(url) }
     }
 
     async fn follow(
@@ -203,7 +200,7 @@ impl Remote {
                         url = next;
                         continue;
                     }
-                    "a call is sent only once, unless no_effect_statuses lists the status"
+                    "a call is sent only once"
                 }
                 None => "correct its url",
             };
@@ -224,4 +221,9 @@ fn may_repeat(message: &[u8]) -> bool {
         Some(Kind::Answer { .. }) => true,
         None => false,
     }
+}
+
+/// Whether a status is one that a proxy sends before the server can redirect.
+fn is_unavailable(status: StatusCode) -> bool {
+    matches!(status.as_u16(), 429 | 502..=504)
 }

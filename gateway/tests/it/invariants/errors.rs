@@ -98,13 +98,20 @@ tools.three = { only_reads = true, http.url = "http://UPSTREAM/say" }"#;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_redirect_never_repeats_a_request() {
     let config = r#"
-tools.one = { only_reads = false, http = { url = "http://UPSTREAM/moved", redirect_origins = ["http://UPSTREAM"] } }"#;
+tools.one = { only_reads = false, http = { url = "http://UPSTREAM/moved", redirect_origins = ["http://UPSTREAM"] } }
+tools.two = { only_reads = false, http = { url = "http://UPSTREAM/moved", redirect_origins = ["http://UPSTREAM"], no_effect_statuses = [307] } }"#;
     let rig = Rig::start(Options { config, ..Options::default() }).await;
     for (sent, (code, status)) in (1..).zip([(302, "unknown"), (308, "failed")]) {
         let result = rig.call("one", json!({"status": code, "to": "#again"})).await;
         assert!(result["status"] == status && result.to_string().contains("in a loop"), "{result}");
         assert_eq!(rig.upstream_saw("GET /moved"), sent);
     }
+    for (sent, (code, to, status)) in (3..).zip([(302, "?again", "unknown"), (307, "/say?status=200", "failed")]) {
+        let result = rig.call("one", json!({"status": code, "to": to})).await;
+        assert!(result["status"] == status && result.to_string().contains("sent only once"), "{result}");
+        assert_eq!(rig.upstream_saw("GET /"), sent);
+    }
+    assert_eq!(rig.call("two", json!({"status": 307, "to": "/say?status=200"})).await["status"], "done");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

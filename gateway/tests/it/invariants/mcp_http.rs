@@ -45,7 +45,7 @@ mcp.far = { url = "http://UPSTREAM/moved?to=http://localhost:1/mcp", environment
     let call = say(1, "{\r\n\"name\":\"plain\"}") + "\r\n";
     assert!(rig.post("/mcp/near", call.clone()).await.1.contains("hello"));
     let (_, response) = rig.post("/mcp/far", call).await;
-    assert!(response.contains("The call failed") && response.contains("http://localhost:1"), "{response}");
+    assert!(response.contains("The call did not run") && response.contains("http://localhost:1"), "{response}");
     assert!(rig.open_intents().await.is_empty());
 }
 

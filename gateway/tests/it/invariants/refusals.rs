@@ -111,3 +111,14 @@ async fn a_replicas_first_message_reaches_a_server_that_has_moved() {
     assert!(!text.contains("redirects"), "{text}");
     assert_eq!(rig.upstream_saw(r#""method":"custom""#), 1, "{text}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_call_is_neither_sent_nor_charged_while_its_url_cannot_be_found() {
+    let config = "mcp.s = { url = 'http://UPSTREAM/moved?busy=1', environment = 'prod' }";
+    let rig = Rig::start(Options { policy: POLICY, config, ..Options::default() }).await;
+    for _ in 0..2 {
+        let (_, text) = rig.post("/mcp/s", say(1, r#"{"name":"plain","n":20}"#)).await;
+        assert!(text.contains("is unavailable (503"), "{text}");
+    }
+    assert_eq!(rig.upstream_saw("tools/call"), 0);
+}
