@@ -188,34 +188,34 @@ impl Http {
                 invocation.label("web", url.host_str().unwrap_or_default());
             }
             let response = response?;
-            let Some(mut next) = redirect_target(&url, &response).filter(|next| self.follows(&first, next, only_reads))
+            let status = response.status();
+            let mut statuses = redirects.iter().map(|redirect| redirect.status).chain([status]);
+            let may_repeat =
+                only_reads || (self.only_reads() && statuses.all(|status| self.service.has_no_effect(status)));
+            let Some(mut next) = redirect_target(&url, &response).filter(|next| self.follows(&first, next, may_repeat))
             else {
                 return self.output(response, only_reads, invocation.output_bytes).await;
             };
             // A fragment is not sent, so it does not make another request.
             url.set_fragment(None);
             next.set_fragment(None);
-            let status = response.status();
             redirects.push(Redirect { from: url, status });
             // Repeating a request would repeat its effect.
             if redirects.iter().any(|redirect| redirect.from == next) {
                 return Err("the service redirected the request in a loop".to_owned().into());
-            }
-            let is_again = is_refusal(status) || redirects.iter().any(|redirect| redirect.from.path() == next.path());
-            if is_again && is_same_service(&first, &next) && !only_reads && !self.service.has_no_effect(status) {
-                return Err("the service asked for the request again, but a call with effects is sent only once"
-                    .to_owned()
-                    .into());
             }
             url = next;
         }
         Err(format!("the service redirected the request more than {REDIRECTS_MAX} times").into())
     }
 
-    /// The policy decided about the first origin, so a redirect leaves it only for one that the configuration names.
-    fn follows(&self, first: &Url, next: &Url, only_reads: bool) -> bool {
-        let is_named = self.redirect_origins.contains(next) && self.secrets.scrub_text(next.as_str()) == next.as_str();
-        is_named || (only_reads && is_same_service(first, next))
+    /// The policy decided about the first origin, so a redirect leaves it only for one that the configuration names. Within it, any URL may lead to
+    /// the same handler, and gets the credentials again.
+    fn follows(&self, first: &Url, next: &Url, may_repeat: bool) -> bool {
+        if is_same_service(first, next) {
+            return may_repeat;
+        }
+        self.redirect_origins.contains(next) && self.secrets.scrub_text(next.as_str()) == next.as_str()
     }
 
     async fn output(&self, response: Response, only_reads: bool, output_bytes: usize) -> RunResult {
@@ -235,7 +235,7 @@ impl Http {
                     ", and a redirect to another origin is not followed; its target is in output.headers.location"
                 }
                 (Some(_), false) => {
-                    ", and a call with effects follows only redirect_origins; the target is in output.headers.location"
+                    ", and a call with effects follows redirects only to other origins in redirect_origins; the target is in output.headers.location"
                 }
             });
         }

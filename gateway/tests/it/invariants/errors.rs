@@ -71,7 +71,7 @@ async fn a_get_that_may_have_acted_keeps_its_amount() {
     let policy = "contract: [{id: cap, tools: [one, two, three], require: [{sum: n, per: day, op: '<=', value: 60}]}]";
     let config = r#"
 tools.one.http.url = "http://UPSTREAM/say"
-tools.two.http = { url = "http://UPSTREAM/moved", redirect_origins = ["http://UPSTREAM"] }
+tools.two.http = { url = "http://ALIAS/moved", redirect_origins = ["http://UPSTREAM"] }
 tools.three = { only_reads = true, http.url = "http://UPSTREAM/say" }"#;
     let rig = Rig::start(Options { policy, config, ..Options::default() }).await;
     let arguments = json!({"n": 10, "status": 500});
@@ -89,7 +89,9 @@ tools.three = { only_reads = true, http.url = "http://UPSTREAM/say" }"#;
         ("two", 303, "unknown"),
         ("one", 200, "denied"),
     ] {
-        let result = rig.call(tool, json!({"n": 10, "status": code, "to": "/say?status=404"})).await;
+        let result = rig
+            .call(tool, json!({"n": 10, "status": code, "to": format!("http://{}/say?status=404", rig.upstream)}))
+            .await;
         assert_eq!(result["status"], status, "{tool} {code}: {result}");
         assert_eq!(result.to_string().contains("after a redirect"), matches!(code, 302 | 303), "{result}");
     }
@@ -99,19 +101,24 @@ tools.three = { only_reads = true, http.url = "http://UPSTREAM/say" }"#;
 async fn a_redirect_never_repeats_a_request() {
     let config = r#"
 tools.one = { only_reads = false, http = { url = "http://UPSTREAM/moved", redirect_origins = ["http://UPSTREAM"] } }
-tools.two = { only_reads = false, http = { url = "http://UPSTREAM/moved", redirect_origins = ["http://UPSTREAM"], no_effect_statuses = [307] } }"#;
+tools.two = { only_reads = false, http = { url = "http://UPSTREAM/moved", redirect_origins = ["http://ALIAS"], no_effect_statuses = [307] } }"#;
     let rig = Rig::start(Options { config, ..Options::default() }).await;
-    for (sent, (code, status)) in (1..).zip([(302, "unknown"), (308, "failed")]) {
-        let result = rig.call("one", json!({"status": code, "to": "#again"})).await;
-        assert!(result["status"] == status && result.to_string().contains("in a loop"), "{result}");
-        assert_eq!(rig.upstream_saw("GET /moved"), sent);
+    let (own, other) = (&rig.upstream, rig.upstream.replace("127.0.0.1", "localhost"));
+    let away_and_back = format!("http://{other}/moved?to=http://{own}/say");
+    let mut sent = 0;
+    // The first redirect, the call's status, a part of its message, and the number of requests.
+    for (tool, code, to, status, text, requests) in [
+        ("one", 302, "/say", "unknown", "a call with effects", 1),
+        ("one", 308, "?again", "failed", "a call with effects", 1),
+        ("two", 307, "#again", "failed", "in a loop", 1),
+        ("two", 307, "/say?status=200", "done", "", 2),
+        ("two", 302, &away_and_back, "unknown", "a call with effects", 2),
+    ] {
+        let result = rig.call(tool, json!({"status": code, "to": to})).await;
+        assert!(result["status"] == status && result.to_string().contains(text), "{to}: {result}");
+        sent += requests;
+        assert_eq!(rig.upstream_saw("GET /"), sent, "{to}");
     }
-    for (sent, (code, to, status)) in (3..).zip([(302, "?again", "unknown"), (307, "/say?status=200", "failed")]) {
-        let result = rig.call("one", json!({"status": code, "to": to})).await;
-        assert!(result["status"] == status && result.to_string().contains("sent only once"), "{result}");
-        assert_eq!(rig.upstream_saw("GET /"), sent);
-    }
-    assert_eq!(rig.call("two", json!({"status": 307, "to": "/say?status=200"})).await["status"], "done");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

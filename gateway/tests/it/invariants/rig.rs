@@ -36,7 +36,7 @@ pub struct Options<'a> {
     pub tools: &'a str,
     /// More keys of the policy.
     pub policy: &'a str,
-    /// More of the gateway's configuration, with `UPSTREAM` for the service's host and port.
+    /// More of the gateway's configuration, with `UPSTREAM` for the service's host and port, and `ALIAS` for the same as another origin.
     pub config: &'a str,
     /// Secret files, by name.
     pub secrets: &'a [(&'a str, &'a str)],
@@ -168,6 +168,7 @@ impl Rig {
             if options.config.contains("callers") { String::new() } else { format!("subject = \"{SUBJECT}\"") };
         let tools = if options.has_postgres { POSTGRES } else { "" };
         let config = format!("{subject}{CONFIG}{tools}{}", options.config).replace("UPSTREAM", &upstream);
+        let config = config.replace("ALIAS", &upstream.replace("127.0.0.1", "localhost"));
         let (gateway, envoy_port) = start_gateway(dir, &config, options.open_files).await;
         let own = [gateway.port, envoy_port];
         let balancer = if options.has_replicas { Some(Balancer::start(own, dir.into(), config).await) } else { None };
