@@ -141,6 +141,7 @@ impl Http {
         let mut redirects = Vec::new();
         let exchange = self.exchange(invocation, (request, self.only_reads() && !has_effects), &mut redirects);
         let result = timeout_at(invocation.deadline, exchange).await;
+        redirects.retain(|redirect| !self.service.has_no_effect(redirect.status));
         result.unwrap_or_else(|_| Err(Failure::unknown(late))).map_err(|failure| {
             // A redirect may report an effect, which a later refusal does not undo.
             match redirects.iter().find(|redirect| !is_refusal(redirect.status)) {

@@ -101,7 +101,7 @@ tools.three = { only_reads = true, http.url = "http://UPSTREAM/say" }"#;
 async fn a_redirect_never_repeats_a_request() {
     let config = r#"
 tools.one = { only_reads = false, http = { url = "http://UPSTREAM/moved", redirect_origins = ["http://UPSTREAM"] } }
-tools.two = { only_reads = false, http = { url = "http://UPSTREAM/moved", redirect_origins = ["http://ALIAS"], no_effect_statuses = [307] } }"#;
+tools.two = { only_reads = false, http = { url = "http://UPSTREAM/moved", redirect_origins = ["http://ALIAS"], no_effect_statuses = [301, 307, 429] } }"#;
     let rig = Rig::start(Options { config, ..Options::default() }).await;
     let (own, other) = (&rig.upstream, rig.upstream.replace("127.0.0.1", "localhost"));
     let away_and_back = format!("http://{other}/moved?to=http://{own}/say");
@@ -119,6 +119,8 @@ tools.two = { only_reads = false, http = { url = "http://UPSTREAM/moved", redire
         sent += requests;
         assert_eq!(rig.upstream_saw("GET /"), sent, "{to}");
     }
+    assert_eq!(rig.call("two", json!({"status": 301, "to": "/say?status=429"})).await["status"], "failed");
+    assert_eq!(rig.last("dare.tool.response").await["body"]["codes"], json!([907]), "the failure is not presumed");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
