@@ -36,6 +36,15 @@ impl Failure {
         Failure { may_have_run: true, ..Failure::not_done(message) }
     }
 
+    /// The failure for a response's status. One that `looks_refused` proves nothing: a service may act, and then pass on the error of another.
+    pub(crate) fn of_status(has_no_effect: bool, looks_refused: bool, message: String) -> Failure {
+        match (has_no_effect, looks_refused) {
+            (true, _) => Failure::not_done(message),
+            (false, true) => Failure::presumed(message),
+            (false, false) => Failure::unknown(message),
+        }
+    }
+
     /// The same failure with the tool's output.
     pub fn with_output(self, output: Box<RawValue>) -> Failure {
         Failure { output: Some(output), ..self }

@@ -151,7 +151,7 @@ impl Reply {
 
     /// The failure of a request that got this status.
     pub fn failure(&self, message: String) -> Failure {
-        Failure { may_have_run: self.may_have_run(), is_presumed: !self.has_no_effect, ..Failure::not_done(message) }
+        Failure::of_status(self.has_no_effect, !self.may_have_run(), message)
     }
 
     /// Whether the request may have had an effect. A transport refuses with the listed statuses before it calls a tool; a 400 or 422 can carry a

@@ -44,6 +44,7 @@ pub struct Http {
 struct Redirect {
     from: Url,
     status: StatusCode,
+    has_no_effect: bool,
 }
 
 /// A response as the agent sees it.
@@ -141,7 +142,7 @@ impl Http {
         let mut redirects = Vec::new();
         let exchange = self.exchange(invocation, (request, self.only_reads() && !has_effects), &mut redirects);
         let result = timeout_at(invocation.deadline, exchange).await;
-        redirects.retain(|redirect| !self.service.has_no_effect(redirect.status));
+        redirects.retain(|redirect| !redirect.has_no_effect);
         result.unwrap_or_else(|_| Err(Failure::unknown(late))).map_err(|failure| {
             // A redirect may report an effect, which a later refusal does not undo.
             match redirects.iter().find(|redirect| !is_refusal(redirect.status)) {
@@ -176,7 +177,8 @@ impl Http {
         }
         let (first, caller) = (url.clone(), invocation.requester());
         for _ in 0..=REDIRECTS_MAX {
-            let response = match is_same_service(&first, &url) {
+            let is_own = is_same_service(&first, &url);
+            let response = match is_own {
                 true => {
                     self.service
                         .send((self.method.clone(), only_reads), &url, headers.clone(), body.clone(), &caller)
@@ -190,17 +192,18 @@ impl Http {
             }
             let response = response?;
             let status = response.status();
-            let mut statuses = redirects.iter().map(|redirect| redirect.status).chain([status]);
-            let may_repeat =
-                only_reads || (self.only_reads() && statuses.all(|status| self.service.has_no_effect(status)));
+            // `no_effect_statuses` describes the tool's service, not another origin.
+            let has_no_effect = is_own && self.service.has_no_effect(status);
+            let is_untouched = has_no_effect && redirects.iter().all(|redirect| redirect.has_no_effect);
+            let may_repeat = only_reads || (self.only_reads() && is_untouched);
             let Some(mut next) = redirect_target(&url, &response).filter(|next| self.follows(&first, next, may_repeat))
             else {
-                return self.output(response, only_reads, invocation.output_bytes).await;
+                return self.output((response, has_no_effect), only_reads, invocation.output_bytes).await;
             };
             // A fragment is not sent, so it does not make another request.
             url.set_fragment(None);
             next.set_fragment(None);
-            redirects.push(Redirect { from: url, status });
+            redirects.push(Redirect { from: url, status, has_no_effect });
             // Repeating a request would repeat its effect.
             if redirects.iter().any(|redirect| redirect.from == next) {
                 return Err("the service redirected the request in a loop".to_owned().into());
@@ -219,7 +222,12 @@ impl Http {
         self.redirect_origins.contains(next) && self.secrets.scrub_text(next.as_str()) == next.as_str()
     }
 
-    async fn output(&self, response: Response, only_reads: bool, output_bytes: usize) -> RunResult {
+    async fn output(
+        &self,
+        (response, has_no_effect): (Response, bool),
+        only_reads: bool,
+        output_bytes: usize,
+    ) -> RunResult {
         let status = response.status();
         let text = |name: &HeaderName| {
             let values = response.headers().get_all(name).iter().map(|value| String::from_utf8_lossy(value.as_bytes()));
@@ -240,7 +248,7 @@ impl Http {
                 }
             });
         }
-        let failure = |message: String| self.service.failure(status, is_refusal(status), message);
+        let failure = |message: String| Failure::of_status(has_no_effect, is_refusal(status), message);
         let mut body = Body::new(response);
         let bytes = body.whole(output_bytes).await.map_err(|error| failure(format!("{message}, but {error}")))?;
         let content_encoding = body.unknown_coding().map(str::to_owned);
@@ -253,9 +261,7 @@ impl Http {
         };
         let output = raw(&Output { status: status.as_u16(), content_type, content_encoding, headers, body });
         // 303 reports a finished write and names its result.
-        if status.is_success()
-            || (status == StatusCode::SEE_OTHER && !only_reads && !self.service.has_no_effect(status))
-        {
+        if status.is_success() || (status == StatusCode::SEE_OTHER && !only_reads && !has_no_effect) {
             return Ok(output);
         }
         Err(failure(message).with_output(output))

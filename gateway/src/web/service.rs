@@ -237,15 +237,6 @@ impl Service {
         self.no_effect_statuses.contains(&status.as_u16())
     }
 
-    /// The failure for a response. A status that `looks_refused` proves nothing: a service may act, and then pass on the error of another.
-    pub fn failure(&self, status: StatusCode, looks_refused: bool, message: String) -> Failure {
-        match (self.has_no_effect(status), looks_refused) {
-            (true, _) => Failure::not_done(message),
-            (false, true) => Failure::presumed(message),
-            (false, false) => Failure::unknown(message),
-        }
-    }
-
     /// Sends a request with the configured headers, which replace those given. Credentials go only to their origins. A request that `only_reads`
     /// can be repeated.
     pub async fn send(

@@ -208,7 +208,8 @@ impl Remote {
             let message = format!("{} redirects ({status}){target}, which is not followed; {advice}", self.name);
             // Servers send these two after they have processed a request.
             let looks_refused = !matches!(status.as_u16(), 302 | 303);
-            return Err(self.service.failure(status, looks_refused, self.secrets.scrub(&message)));
+            let has_no_effect = self.service.has_no_effect(status);
+            return Err(Failure::of_status(has_no_effect, looks_refused, self.secrets.scrub(&message)));
         }
         Err(Failure::presumed(format!("{} redirects more than {REDIRECTS_MAX} times", self.name)))
     }

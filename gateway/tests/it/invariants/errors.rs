@@ -121,6 +121,13 @@ tools.two = { only_reads = false, http = { url = "http://UPSTREAM/moved", redire
     }
     assert_eq!(rig.call("two", json!({"status": 301, "to": "/say?status=429"})).await["status"], "failed");
     assert_eq!(rig.last("dare.tool.response").await["body"]["codes"], json!([907]), "the failure is not presumed");
+    let elsewhere = json!({"status": 301, "to": format!("http://{other}/say?status=429")});
+    assert_eq!(rig.call("two", elsewhere).await["status"], "failed");
+    assert_eq!(
+        rig.last("dare.tool.response").await["body"]["codes"],
+        json!([907, 913]),
+        "another origin may have acted"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
