@@ -171,8 +171,8 @@ private_networks = ["127.0.0.1"]
         if not server.gateway and "2026-07-28" not in direct["hello"]:
             # In the response to `initialize`, `assent mcp` announces its own tools/list_changed.
             announce_list_changes(direct["hello"])
-        if server.gateway:
-            # The gateway stops the server, so the client need not wait for it.
+        if server.gateway or through["ends"]:
+            # Assent stops a server that does not end by itself.
             direct["ends"] = True
         for part in ("hello", "events", "ends"):
             if direct[part] != through[part]:

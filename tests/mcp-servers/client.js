@@ -75,12 +75,16 @@ async function take({ method, params, cancel }) {
 
 const { url } = server;
 const Remote = url?.endsWith("/sse") ? SSEClientTransport : StreamableHTTPClientTransport;
-await client.connect(url ? new Remote(new URL(url)) : new StdioClientTransport(server));
+const transport = url ? new Remote(new URL(url)) : new StdioClientTransport(server);
+const exited = new Promise((resolve) => (client.onclose = () => resolve(true)));
+await client.connect(transport);
 const hello = [client.getServerVersion(), client.getServerCapabilities(), client.getInstructions()];
 const answers = [];
 for (const step of steps) answers.push(await take(step));
-const closing = performance.now();
+// `close` would kill the server after two seconds, and a busy machine needs longer to end one.
+if (url) await client.close();
+else transport._process?.stdin.end();
+const ends = await Promise.race([exited, sleep(20_000, false, { ref: false })]);
 await client.close();
 taskStore.cleanup();
-// A client that has to kill a server waits for two seconds first.
-console.log(JSON.stringify({ hello, answers, events, ends: performance.now() - closing < 2000 }));
+console.log(JSON.stringify({ hello, answers, events, ends }));

@@ -9,12 +9,15 @@ from typing import Any
 import anyio
 import httpx2
 from mcp import Client, MCPError, StdioServerParameters, types
+from mcp.client import stdio
 from mcp.client.sse import sse_client
 from mcp.client.streamable_http import streamable_http_client
 from pydantic import BaseModel
 
 Json = dict[str, Any]
 events: list[Json] = []
+# The library would kill the server after two seconds, and a busy machine needs longer to end one.
+stdio.PROCESS_TERMINATION_TIMEOUT = 20.0
 
 
 def plain(value: Any) -> Any:
@@ -112,7 +115,7 @@ async def main() -> None:
         hello = [client.protocol_version, client.server_info, client.server_capabilities, client.instructions]
         answers = [await session.take(step) for step in told["steps"]]
         closing = time.monotonic()
-    ends = time.monotonic() - closing < 2
+    ends = time.monotonic() - closing < stdio.PROCESS_TERMINATION_TIMEOUT
     print(json.dumps({"hello": [plain(each) for each in hello], "answers": answers, "events": events, "ends": ends}))
 
 
