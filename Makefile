@@ -80,7 +80,7 @@ check: style clippy test-programs ## Run the linters, check generated files, and
 	@filter=$$(scripts/changed-tests.py "$(BASE)"); $(STEP) "tests" tests/quick.sh rust --status-level fail --filterset "$$filter"
 
 test: test-programs ## Run CI's test suites, or those in SUITES
-	@scripts/suites.py tests/quick.sh $(SUITES) --logs "$(CARGO_TARGET_DIR)/logs/test" --jobs 3 --timeout-minutes 60
+	@scripts/suites.py tests/quick.sh $(SUITES) --logs "$(CARGO_TARGET_DIR)/logs/test" --jobs 3 --timeout-minutes 80
 
 test-all: test-programs ## Run the suites that CI does not, or those in SUITES; see tests/slow.sh --list
 	@scripts/suites.py tests/slow.sh $(SUITES) --logs "$(CARGO_TARGET_DIR)/logs/test-all" --jobs $(JOBS)

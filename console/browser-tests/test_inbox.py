@@ -42,7 +42,11 @@ def approve_selection(page: Page, count: int) -> None:
     expect(page.get_by_role("dialog").locator(".arguments")).to_have_count(count)
     tab_to(page, button(page, f"Approve {count} calls"))
     page.keyboard.press("Enter")
-    expect(page.get_by_role("dialog")).to_have_count(0)
+    # The votes are sent one after another, so each gets its own deadline.
+    for unsent in reversed(range(count)):
+        expect(page.get_by_role("dialog").locator(".arguments").nth(unsent)).to_have_count(0)
+    # Unlike a count, this shows the message of a dialog that stays open.
+    expect(page.get_by_role("dialog")).to_have_text([])
 
 
 def test_two_approvers_clear_forty_requests_by_keyboard_across_a_restart(

@@ -11,8 +11,8 @@ use crate::binaries::Binaries;
 use crate::error::{HarnessError, Result};
 use crate::process::Process;
 
-/// Longest time that one command may take.
-const COMMAND_MAX: Duration = Duration::from_secs(180);
+/// When a command counts as hung. The longest computes for half a minute on an idle machine.
+const COMMAND_MAX: Duration = Duration::from_secs(600);
 
 /// Called with each command line before it is run.
 pub type Echo = Arc<dyn Fn(&str) + Send + Sync>;

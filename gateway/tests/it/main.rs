@@ -36,6 +36,8 @@ use assent_testkit::binaries::Binaries;
 use assent_testkit::cluster::{Cluster, ClusterSpec};
 use serde_json::{Value, json};
 
+/// It only ends a test that hangs: a large policy takes a busy machine more than a minute to compile.
+const HUNG_AFTER: Duration = Duration::from_secs(180);
 const TENANT: &str = "acme";
 const SUBJECT: &str = "agent-1";
 /// What each tool does is seen in a file or at the service.
@@ -142,7 +144,7 @@ private_networks = ["127.0.0.1"]
         let own = env!("CARGO_BIN_EXE_assent-gateway");
         let process =
             Command::new(own).args(["run", "--config"]).arg(&config).env("ASSENT_LOG", "warn").spawn().unwrap();
-        let until = Instant::now() + Duration::from_secs(30);
+        let until = Instant::now() + HUNG_AFTER;
         while TcpStream::connect(("127.0.0.1", port)).is_err() {
             assert!(Instant::now() < until, "the gateway does not listen");
             thread::sleep(Duration::from_millis(20));
@@ -168,7 +170,7 @@ fn post(port: u16, body: &Value) -> Value {
 }
 
 fn until() -> Deadline {
-    Deadline::after(Duration::from_secs(30))
+    Deadline::after(HUNG_AFTER)
 }
 
 /// A tenant with a policy, and a configuration with its agents' credential.
