@@ -338,7 +338,10 @@ impl Mediator {
         let status = pending.failure_status(may_have_run);
         let output = match (status, call.is_harmless()) {
             (v1::Completion::Failure, _) => format!("The call did not run: {cause}."),
-            (v1::Completion::PresumedFailure, _) | (_, true) => format!("The call failed: {cause}."),
+            (_, true) => format!("The call failed: {cause}."),
+            (v1::Completion::PresumedFailure, _) => {
+                format!("The call failed: {cause}. It may still have had an effect: check before you repeat it.")
+            }
             _ => format!(
                 "The outcome of the call is unknown: {cause}. It may have had its effect: do not repeat it, and tell the user."
             ),

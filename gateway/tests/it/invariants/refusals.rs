@@ -81,7 +81,7 @@ async fn an_mcp_call_that_its_server_redirects_is_sent_once() {
         let rig = Rig::start(Options { policy: POLICY, config, ..Options::default() }).await;
         for sent in 1..=2 {
             let (_, text) = rig.post("/mcp/s", say(1, r#"{"name":"plain","how":"redirect","n":9}"#)).await;
-            assert!(text.contains("a call is sent only once"), "{url}: {text}");
+            assert!(text.contains("a call is sent only once. It may still have had an effect"), "{url}: {text}");
             assert_eq!(rig.upstream_saw("redirected a call"), sent, "{url}");
         }
         for (amount, expected) in [(3, "CONTRACT"), (2, "hello")] {
