@@ -96,14 +96,14 @@ impl Across {
         };
         let Some(mut after) = after else { return (false, Vec::new()) };
         let mut added = Vec::new();
-        if let (Addend::Sum(amount), Some(key)) =
-            (&add, self.pending_key().filter(|_| facts.ignores_negative_amounts()))
+        if let Addend::Sum(amount) = &add
+            && facts.ignores_negative_amounts()
         {
-            let pending = facts.pending(&key, self.per);
+            let pending = self.pending_key().map(|key| facts.pending(&key, self.per)).unwrap_or_default();
             let Some(certain) = after.checked_add(&pending.negated()) else { return (false, Vec::new()) };
             after = certain;
-            if self.makes_room(amount) {
-                if pending.checked_add(amount).is_none() {
+            if let Some(key) = self.pending_key_of(amount) {
+                if facts.pending(&key, self.per).checked_add(amount).is_none() {
                     return (false, Vec::new());
                 }
                 added.push(Accumulate { key, per: self.per, add: add.clone() });
@@ -116,19 +116,27 @@ impl Across {
     /// The key of the pending amounts that this bound must not count. It is as long as the sum's own, which has `/` in place of the sign.
     /// A cap that ignores negative amounts has it too, because an earlier bundle may have subtracted them.
     fn pending_key(&self) -> Option<Arc<str>> {
-        let sign = match self.test.order {
-            _ if self.quantity != Quantity::Sum => return None,
-            Order::Less | Order::LessOrEqual => '-',
-            Order::Greater | Order::GreaterOrEqual => '+',
-            Order::Equal | Order::NotEqual => return None,
-        };
-        let (name, per) = self.key.rsplit_once('/')?;
-        Some(format!("{name}{sign}{per}").into())
+        match self.test.order {
+            _ if self.quantity != Quantity::Sum => None,
+            Order::Less | Order::LessOrEqual => self.key_with('-'),
+            Order::Greater | Order::GreaterOrEqual => self.key_with('+'),
+            Order::Equal | Order::NotEqual => None,
+        }
     }
 
-    fn makes_room(&self, amount: &Number) -> bool {
+    /// The key under which an amount is pending, if it is. A negative one always is, because a later bundle may add a cap.
+    fn pending_key_of(&self, amount: &Number) -> Option<Arc<str>> {
         let zero = Number::default();
-        if matches!(self.test.order, Order::Less | Order::LessOrEqual) { *amount < zero } else { *amount > zero }
+        match self.test.order {
+            _ if *amount < zero => self.key_with('-'),
+            Order::Greater | Order::GreaterOrEqual if *amount > zero => self.key_with('+'),
+            _ => None,
+        }
+    }
+
+    fn key_with(&self, sign: char) -> Option<Arc<str>> {
+        let (name, per) = self.key.rsplit_once('/')?;
+        Some(format!("{name}{sign}{per}").into())
     }
 
     fn addend(&self, value: Option<&Value>, work: &Work) -> Option<Addend> {

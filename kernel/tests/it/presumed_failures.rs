@@ -89,13 +89,14 @@ fn only_a_success_makes_room_in_a_net_sum() {
 }
 
 #[test]
-fn a_credit_stays_pending_under_a_policy_that_ignores_credits() {
-    for per in ["day", "run"] {
+fn a_credit_stays_pending_under_a_later_cap() {
+    let earlier = ["op: '<=', value: 100, negative: subtract", "op: '>=', value: -100", "op: '!=', value: 7"];
+    for (per, bound) in ["day", "run"].into_iter().flat_map(|per| earlier.map(|bound| (per, bound))) {
         let cap = format!("per: {per}, op: '<=', value: 100");
-        let mut world = under(&contract(&[format!("{cap}, negative: subtract")]));
+        let mut world = under(&contract(&[format!("per: {per}, {bound}")]));
         let credit = start(&mut world, pay(-50));
         activate_source(&mut world, &policy(&contract(&[cap])));
-        assert_eq!([101, 100].map(|amount| verdict(&mut world, pay(amount))), [Deny, Allow], "{per}");
+        assert_eq!([101, 100].map(|amount| verdict(&mut world, pay(amount))), [Deny, Allow], "{per} {bound}");
         credit.finish(&mut world, Success, "{}");
         assert_eq!([51, 50].map(|amount| verdict(&mut world, pay(amount))), [Deny, Allow], "{per}");
         replays(&world);
