@@ -16,6 +16,7 @@ use super::lines::{Lines, Sink, lines, sink};
 
 /// How long a server may take to exit after a signal. Clients kill what takes two seconds.
 const EXIT_TIMEOUT: Duration = Duration::from_millis(1500);
+const _: () = assert!(EXIT_TIMEOUT.as_secs() < 2);
 /// How often the group is checked for remaining processes.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
