@@ -135,7 +135,7 @@ impl Http {
         self.placement.aliases(arguments)
     }
 
-    /// Sends the request of one call. A `GET` that `has_effects` is repeated and redirected no more readily than a `POST`.
+    /// Sends the request of one call. A `GET` that `has_effects` reaches its service again only after a status that had no effect.
     pub async fn run(&self, invocation: &Invocation, has_effects: bool) -> RunResult {
         let request = self.request(&invocation.arguments)?;
         let late = format!("{} did not respond in time", authority(&request.url));
