@@ -257,8 +257,9 @@ class Handler(BaseHTTPRequestHandler):
         response = {"jsonrpc": "2.0", "id": message["id"], **response}
         if how == "notify":
             return event(response)
-        if how == "page-502":
-            return self.head(502, {"content-type": "text/html"}, response["result"]["content"][0]["text"].encode())
+        if how in ("page-429", "page-502"):
+            page = response["result"]["content"][0]["text"].encode()
+            return self.head(int(how[5:]), {"content-type": "text/html"}, page)
         headers, body = {"content-type": "application/json"}, json.dumps(response).encode() + b"\r\n"
         if message["method"] == "initialize":
             headers["mcp-session-id"] = uuid.uuid4().hex

@@ -117,6 +117,16 @@ impl PendingRequest {
         }
     }
 
+    /// What a model must know before it repeats a call that has no response; `None` if that is safe.
+    pub fn retry_warning(&self, may_have_run: bool) -> Option<&'static str> {
+        self.call.as_ref().filter(|call| !call.is_harmless())?;
+        match self.failure_status(may_have_run) {
+            v1::Completion::Failure => None,
+            v1::Completion::PresumedFailure => Some("It may still have had an effect: check before you repeat it."),
+            _ => Some("It may have had its effect: do not repeat it, and tell the user."),
+        }
+    }
+
     /// An error response in the form that the client expects: a model reads the errors of tools.
     pub(super) fn error(&self, text: &str) -> String {
         match self.method.as_str() {
@@ -336,15 +346,11 @@ impl Mediator {
     pub async fn on_failure(&self, pending: PendingRequest, may_have_run: bool, cause: &str) -> String {
         let Some(call) = &pending.call else { return pending.error(&self.on_transport_error(cause.to_owned()).await) };
         let status = pending.failure_status(may_have_run);
-        let output = match (status, call.is_harmless()) {
+        let output = match (status, pending.retry_warning(may_have_run)) {
             (v1::Completion::Failure, _) => format!("The call did not run: {cause}."),
-            (_, true) => format!("The call failed: {cause}."),
-            (v1::Completion::PresumedFailure, _) => {
-                format!("The call failed: {cause}. It may still have had an effect: check before you repeat it.")
-            }
-            _ => format!(
-                "The outcome of the call is unknown: {cause}. It may have had its effect: do not repeat it, and tell the user."
-            ),
+            (_, None) => format!("The call failed: {cause}."),
+            (v1::Completion::PresumedFailure, Some(warning)) => format!("The call failed: {cause}. {warning}"),
+            (_, Some(warning)) => format!("The outcome of the call is unknown: {cause}. {warning}"),
         };
         // The cause may quote the server, so it is labelled and redacted like a result.
         let shown = self.complete(call, status, output).await;

@@ -8,7 +8,7 @@ use assent_mcp::{
     Alias, ClientMessage, Delivery, Id, Kind, Mediator, Message, PendingRequest, protocol_error, tool_error,
 };
 use assent_telemetry::call;
-use axum::http::{HeaderMap, Method, StatusCode};
+use axum::http::{Extensions, HeaderMap, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use futures::FutureExt;
@@ -252,12 +252,16 @@ impl Exchange {
         // Unlike an event, a body cannot belong to another request, so a canned one with the client's id also counts.
         let is_response =
             self.restore(&mut text) || self.pending.as_ref().is_some_and(|pending| has_id(&text, &pending.id));
+        let mut extensions = Extensions::new();
         let body = match self.pending.take_if(|_| !status.is_success()) {
             // The status passes, since a client starts a new session after a 404.
             Some(pending) => match Message::read(&text) {
                 Ok(message) if may_have_run && is_response => self.mediator.on_response(pending, &message).await,
                 _ => {
                     let pending = pending.with_presumed_failure(!reply.has_no_effect);
+                    if let Some(warning) = pending.retry_warning(may_have_run) {
+                        extensions.insert(RetryWarning(warning));
+                    }
                     self.mediator.on_error_page(pending, may_have_run, &text).await.unwrap_or_else(|error| error)
                 }
             },
@@ -272,7 +276,7 @@ impl Exchange {
                 landed => landed.unwrap_or_default(),
             },
         };
-        self.client.respond((status, reply.headers, body).into_response());
+        self.client.respond((status, reply.headers, extensions, body).into_response());
         Ok(())
     }
 
@@ -371,6 +375,10 @@ impl Exchange {
         tokio::join!(OptionFuture::from(notified), answered);
     }
 }
+
+/// Accompanies a server's error page in a response, for `/mcp`, which turns the page into a message for the model.
+#[derive(Clone, Copy)]
+pub(super) struct RetryWarning(pub(super) &'static str);
 
 fn has_id(response: &str, request: &Id) -> bool {
     Message::read(response)

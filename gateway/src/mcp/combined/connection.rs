@@ -20,6 +20,7 @@ use super::{links, raw};
 use crate::answer::json_response;
 use crate::error::Failure;
 use crate::mcp::events::Events;
+use crate::mcp::exchange::RetryWarning;
 use crate::mcp::headers::{self, METHOD, NAME, SESSION, VERSION, for_method};
 use crate::mcp::lookup::{Lookup, result_of};
 use crate::mcp::reply::Reply;
@@ -67,6 +68,8 @@ pub struct Messages {
     pub status: StatusCode,
     /// The HTTP headers.
     pub headers: HeaderMap,
+    /// Present if the body is an error page, and the call may have had an effect.
+    pub(super) warning: Option<RetryWarning>,
     body: Body,
     events: Option<Events>,
     ready: VecDeque<String>,
@@ -78,7 +81,8 @@ impl Messages {
         let is_stream = head.status.is_success()
             && head.headers.get(header::CONTENT_TYPE).is_some_and(|kind| kind == "text/event-stream");
         let events = is_stream.then(Events::default);
-        Messages { status: head.status, headers: head.headers, body, events, ready: VecDeque::new() }
+        let warning = head.extensions.get().copied();
+        Messages { status: head.status, headers: head.headers, warning, body, events, ready: VecDeque::new() }
     }
 
     /// Whether they arrive as events.

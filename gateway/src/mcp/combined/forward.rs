@@ -179,7 +179,8 @@ async fn failed(connection: &Connection, mut messages: Messages, id: &Id, messag
         || (is_response && connection.link.is_stateless() && connection.request.session.is_stateless());
     let body = translated.unwrap_or_else(|| {
         let page: String = body.chars().take(PAGE_CHARS).collect();
-        error_for(id, message, &format!("{} returned {status}: {page}", connection.server.name))
+        let warning = messages.warning.map(|it| format!("\nThe call was sent. {}", it.0)).unwrap_or_default();
+        error_for(id, message, &format!("{} returned {status}: {page}{warning}", connection.server.name))
     });
     let mut response = json_response(if is_passed { status } else { StatusCode::OK }, with_notice(connection, body));
     response.headers_mut().extend(messages.headers.remove(header::RETRY_AFTER).map(|wait| (header::RETRY_AFTER, wait)));

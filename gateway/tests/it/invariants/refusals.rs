@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::clients::say;
 use super::rig::{Options, Rig};
+use super::routes::Route;
 
 const POLICY: &str = "contract:
   - {id: one, tools: [one], require: [{sum: n, per: day, op: '<=', value: 20}]}
@@ -35,6 +36,17 @@ mcp.s = { url = "http://UPSTREAM/mcp", environment = "prod", no_effect_statuses 
     let (_, text) = rig.post("/mcp/s", say(1, r#"{"name":"plain","n":1}"#)).await;
     assert!(text.contains("CONTRACT"), "{text}");
     assert!(rig.open_intents().await.is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_error_page_warns_the_model_if_the_call_may_have_run() {
+    let rig = Rig::start(Options::default()).await;
+    let mut relay = rig.relay();
+    for (code, warning) in [(502, "do not repeat it"), (429, "check before you repeat it")] {
+        let reply =
+            rig.send(&mut relay, Route::McpCombined, &format!(r#"{{"name":"plain","how":"page-{code}"}}"#)).await;
+        assert!(reply.text.contains(&format!("t returned {code}")) && reply.text.contains(warning), "{reply:?}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
